@@ -17,6 +17,15 @@ import (
 // terminalWithInput returns a new pseudo-terminal at which somebody has typed the text.
 func terminalWithInput(t *testing.T, typed string) *os.File {
 	t.Helper()
+	keyboard, terminal := newPseudoTerminal(t)
+	if _, err := keyboard.WriteString(typed); err != nil {
+		t.Fatal(err)
+	}
+	return terminal
+}
+
+func newPseudoTerminal(t *testing.T) (keyboard, terminal *os.File) {
+	t.Helper()
 	keyboard, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Skip("no pseudo-terminals here:", err)
@@ -29,15 +38,12 @@ func terminalWithInput(t *testing.T, typed string) *os.File {
 	if err != nil {
 		t.Fatal(err)
 	}
-	terminal, err := os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0)
+	terminal, err = os.OpenFile(fmt.Sprint("/dev/pts/", number), os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = terminal.Close() })
-	if _, err := keyboard.WriteString(typed); err != nil {
-		t.Fatal(err)
-	}
-	return terminal
+	return keyboard, terminal
 }
 
 func TestOnATerminalARotationAsksBeforeItRevokesAValueInUse(t *testing.T) {

@@ -10,8 +10,11 @@ const quotes = "\"'`"
 
 // Pasted returns the word of a pasted line that has the token: the last one with the form of a token
 // of Jeton's, or else the last one. No token has a space. Only an imported key may end in a quotation
-// mark, so any other token loses those.
+// mark, so any other token loses those. An enrollment string may span several words.
 func Pasted(text string) Secret {
+	if enrollment, ok := LoneEnrollment(text); ok {
+		return enrollment
+	}
 	words := strings.Fields(text)
 	for _, word := range slices.Backward(words) {
 		if Redact(word) != word {

@@ -8,10 +8,12 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"time"
 
 	"golang.org/x/term"
 
 	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli/paste"
 	"jeton/internal/system/localfile"
 )
 
@@ -26,13 +28,32 @@ func (p *Program) ReadInput(path string, limit int) (data []byte, name string, e
 		data, err = localfile.ReadUpTo(path, limit)
 		return data, path, err
 	}
-	if data, err = io.ReadAll(io.LimitReader(p.Stdin, int64(limit)+1)); err != nil {
-		return nil, "", fmt.Errorf("cannot read stdin: %w", err)
+	data, err = p.ReadStdin("input", limit)
+	return data, "stdin", err
+}
+
+// stdinPatience is how long a command waits for the end of stdin before it says so.
+const stdinPatience = 2 * time.Second
+
+// ReadStdin reads all of stdin, which may have at most limit bytes. If that takes long, it says what it waits for,
+// because a person who uses ssh without a terminal looks like a pipe.
+func (p *Program) ReadStdin(what string, limit int) ([]byte, error) {
+	noted := make(chan struct{})
+	notice := time.AfterFunc(stdinPatience, func() {
+		defer close(noted)
+		p.Notef("waiting for %s on stdin; if you paste it, end with Enter and Ctrl-D (on Windows, Ctrl-Z and Enter)", what)
+	})
+	data, err := io.ReadAll(io.LimitReader(p.Stdin, int64(limit)+1))
+	if !notice.Stop() {
+		<-noted
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read stdin: %w", err)
 	}
 	if len(data) > limit {
-		return nil, "", fmt.Errorf("stdin is larger than %d bytes", limit)
+		return nil, fmt.Errorf("stdin is larger than %d bytes", limit)
 	}
-	return data, "stdin", nil
+	return data, nil
 }
 
 // ReadWith reads a file, or stdin for "-", with one of the decoders of package localfile. The
@@ -131,7 +152,7 @@ var ErrMismatch = errors.New("the two passwords differ; nothing was changed")
 // holds the password: one line, or the same line twice, as scripts write for a tool that
 // asks twice.
 func (p *Program) AskNewPassword(prompt, promptAgain string) (string, error) {
-	password, terminal, err := p.ask(prompt)
+	password, terminal, err := p.askLine(prompt) // a password manager may type both lines at once
 	if err != nil {
 		return "", err
 	}
@@ -172,8 +193,20 @@ func (p *Program) AskSecret(prompt string) (string, error) {
 	return localfile.Text(answer), err
 }
 
-// ask asks on the terminal, without showing the answer; ok is false without a terminal.
+// ask returns the first line of a paste that is not empty, and keeps the other lines from the shell.
 func (p *Program) ask(prompt string) (answer string, ok bool, err error) {
+	if answer, ok, err = p.askLine(prompt); !ok || err != nil {
+		return "", ok, err
+	}
+	rest, err := paste.Rest(p.Stdin.(*os.File))
+	if lines := strings.FieldsFunc(rest, func(r rune) bool { return r == '\r' || r == '\n' }); answer == "" && len(lines) > 0 {
+		answer = localfile.Text(lines[0])
+	}
+	return answer, true, err
+}
+
+// askLine asks on the terminal, without showing the answer; ok is false without a terminal.
+func (p *Program) askLine(prompt string) (answer string, ok bool, err error) {
 	f, ok := p.Stdin.(*os.File)
 	if !ok || !IsTerminalIn(f) {
 		return "", false, nil

@@ -34,8 +34,12 @@ var rules = []rule{
 	commands("program", "cmd/internal/cli/...", "node"),
 	{
 		pkg:     "cmd/internal/cli",
-		ours:    []string{"client", "httpapi/response", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings"},
+		ours:    []string{"client", "cmd/internal/cli/paste", "httpapi/response", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings"},
 		foreign: []string{"github.com/spf13", "golang.org/x/term"},
+	},
+	{
+		pkg:     "cmd/internal/cli/paste",
+		foreign: []string{"golang.org/x/sys", "golang.org/x/term"},
 	},
 	commands("access", "cmd/internal/cli/record", "internal/person", "security/account"),
 	commands("apply", "cmd/internal/apply", "internal/resource"),
@@ -52,8 +56,8 @@ var rules = []rule{
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/text/wildcard"),
 	{
 		pkg:     "cmd/internal/cli/identity",
-		ours:    []string{"client", "cmd/internal/cli", "httpapi/response", "internal/system/localfile", "internal/text/shell", "security/token"},
-		foreign: []string{"github.com/spf13", "golang.org/x/term"},
+		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/paste", "httpapi/response", "internal/system/localfile", "internal/text/shell", "security/token"},
+		foreign: []string{"github.com/spf13"},
 	},
 	commands("guard", "cmd/internal/cli/identity", "cmd/internal/cli/renewal", "internal/system/connlimit", "cmd/internal/forward"),
 	{
