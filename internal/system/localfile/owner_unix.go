@@ -6,6 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/user"
+	"runtime"
+	"strconv"
 	"syscall"
 )
 
@@ -25,8 +28,27 @@ func ActAsOwner(dir string) error {
 	if own.uid == 0 {
 		return nil
 	}
-	if err := errors.Join(syscall.Setgroups([]int{own.gid}), syscall.Setgid(own.gid), syscall.Setuid(own.uid)); err != nil {
+	if err := errors.Join(syscall.Setgroups(groupsOf(own)), syscall.Setgid(own.gid), syscall.Setuid(own.uid)); err != nil {
 		return fmt.Errorf("act as %s, who owns %s: %w", userName(own.uid), dir, err)
 	}
 	return nil
+}
+
+// groupsOf returns the directory's group, and the groups of its owner if the system knows that user.
+func groupsOf(own owner) []int {
+	groups := []int{own.gid}
+	u, err := user.LookupId(strconv.Itoa(own.uid))
+	if err != nil {
+		return groups
+	}
+	ids, _ := u.GroupIds() // with fewer groups, the process only has fewer rights
+	for _, id := range ids {
+		if gid, err := strconv.Atoi(id); err == nil && gid != own.gid {
+			groups = append(groups, gid)
+		}
+	}
+	if runtime.GOOS == "darwin" {
+		return groups[:min(len(groups), 16)] // its setgroups refuses more
+	}
+	return groups
 }

@@ -16,6 +16,9 @@ var (
 	errMountPoint = errors.New("it is a mount point: mount its directory instead")
 )
 
+// ErrGroup means that this process cannot give a new file the group of the file that it would replace.
+var ErrGroup = errors.New("its group or its mode would change: make the file's owner a member of that group")
+
 // Write replaces or creates the file with mode 0600: for files that only this program uses,
 // such as those in path.data. If it returns nil, the new content survives a power cut;
 // otherwise the file has the previous or the new content, never a part. If path is a symbolic
@@ -74,7 +77,7 @@ func makeLike(f *os.File, model string) error {
 	}
 	got, err := f.Stat()
 	if err == nil && modeOf(f.Name(), got) != modeOf(model, want) {
-		err = errors.New("its group or its mode would change: run the command as a member of that group or as root")
+		err = ErrGroup
 	}
 	return err
 }
