@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
 	"jeton/security/token"
@@ -24,15 +25,17 @@ const nextURLFile = ".url.next"
 
 // A directory is one that is being enrolled.
 type directory struct {
-	path     string
-	attempt  string // the name of that file
-	value    token.Bearer
-	finished bool // by an earlier run
+	path       string
+	attempt    string // the name of that file
+	value      token.Bearer
+	mayReplace bool // --replace was given
+	begun      bool // by this run
+	finished   bool // by an earlier run
 }
 
-// openDirectory saves the token's value, or finds the one that an earlier run has saved. It changes nothing that a
+// openDirectory checks the directory, and finds the value that an earlier run has saved. It changes nothing that a
 // guard or a proxy uses, so a string that is refused does no harm.
-func openDirectory(p *cli.Program, path string, e token.Enrollment, replace bool) (*directory, error) {
+func openDirectory(p *cli.Program, path string, e token.Enrollment, mayReplace bool) (*directory, error) {
 	if err := create(path); err != nil {
 		return nil, err
 	}
@@ -41,31 +44,60 @@ func openDirectory(p *cli.Program, path string, e token.Enrollment, replace bool
 		return nil, err
 	}
 	digest := sha256.Sum256([]byte(e.Secret.Reveal()))
-	d := &directory{path: path, attempt: fmt.Sprintf("%s%x", attemptPrefix, digest[:8]), value: e.Bearer}
+	d := &directory{path: path, attempt: fmt.Sprintf("%s%x", attemptPrefix, digest[:8]), value: e.Bearer, mayReplace: mayReplace}
+	return d, d.loadAttempt(d.checkGroup)
+}
+
+// loadAttempt reads what another run has saved for this string, or else calls ifAbsent while it holds the lock.
+func (d *directory) loadAttempt(ifAbsent func() error) error {
 	unlock, _, err := localfile.LockForEdit(d.file(tokenFile))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer unlock()
 	saved, err := localfile.ReadOrAbsent(d.file(d.attempt))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if err := d.checkFree(replace); err != nil {
-		return nil, err
+	if err := d.checkFree(); err != nil {
+		return err
 	}
 	if saved == nil {
-		d.value.Secret = token.NewSecret()
-		return d, localfile.Write(d.file(d.attempt), []byte(d.value.Encode()))
+		return ifAbsent()
 	}
 	if value, unfinished := token.ParseBearer(string(saved)); unfinished {
 		d.value = value
-		return d, nil
+		return nil
 	}
 	if d.finished = exists(d.file(tokenFile)); !d.finished {
-		return nil, fmt.Errorf("it has used this string, and its token was deleted since: get a new string with 'jeton token rotate %s --enroll'", e.QualifiedName())
+		return fmt.Errorf("it has used this string, and its token was deleted since: get a new string with 'jeton token rotate %s --enroll'", d.value.QualifiedName())
 	}
-	return d, nil
+	return nil
+}
+
+// checkGroup refuses to take a token away from the group that shares it.
+func (d *directory) checkGroup() error {
+	if err := localfile.CheckReplaceable(d.file(tokenFile)); errors.Is(err, localfile.ErrGroup) {
+		return fmt.Errorf("the file %s cannot be replaced, because %w", tokenFile, err)
+	}
+	return nil
+}
+
+// beginAttempt saves a new value for the token, unless another run has saved a value. All copies of the directory can
+// enroll with a saved value, so call it only after a node has responded.
+func (d *directory) beginAttempt() error {
+	return d.loadAttempt(func() error {
+		d.value.Secret, d.begun = token.NewSecret(), true
+		return localfile.Write(d.file(d.attempt), []byte(d.value.Encode()))
+	})
+}
+
+// dropIfRefused removes this run's value if the cluster has refused it. An earlier run's value stays, because the
+// cluster may have accepted that run's request.
+func (d *directory) dropIfRefused(err error) {
+	if refused, ok := errors.AsType[*client.Error](err); ok && refused.Type == "invalid_grant" && d.begun {
+		_ = os.Remove(d.file(d.attempt)) // the refusal is the error to report
+	}
 }
 
 // enter makes root continue as the directory's owner, who could otherwise plant a link to any file. It returns the
@@ -94,9 +126,9 @@ func create(path string) error {
 func (d *directory) file(name string) string { return filepath.Join(d.path, name) }
 
 // checkFree refuses to replace the files of another program, or without --replace those of a different token.
-func (d *directory) checkFree(replace bool) error {
+func (d *directory) checkFree() error {
 	switch present, err := readToken(d.path); {
-	case err == nil && !replace && present.QualifiedName() != d.value.QualifiedName():
+	case err == nil && !d.mayReplace && present.QualifiedName() != d.value.QualifiedName():
 		return fmt.Errorf("it has the token %s; choose a different directory, or add --replace if nothing needs that token", cli.Visible(present.QualifiedName()))
 	case err == nil:
 		return nil

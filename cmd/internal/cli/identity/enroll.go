@@ -95,9 +95,10 @@ func enroll(ctx context.Context, p *cli.Program, o options) (result, error) {
 		return result{}, err
 	}
 	r := result{Token: e.QualifiedName(), Directory: o.dir}
+	cannotUse := func(err error) error { return fmt.Errorf("cannot use %s, and nothing was changed: %w", o.dir, err) }
 	dir, err := openDirectory(p, o.dir, e, o.replace)
 	if err != nil {
-		return r, fmt.Errorf("cannot use %s, and nothing was changed: %w", o.dir, err)
+		return r, cannotUse(err)
 	}
 	if dir.finished {
 		return r, nil
@@ -106,13 +107,18 @@ func enroll(ctx context.Context, p *cli.Program, o options) (result, error) {
 	if err != nil {
 		return r, explained(c, err)
 	}
-	if !o.replace {
-		if err := dir.checkCluster(ctx, p, cluster.ClusterUUID, cas); err != nil {
-			return r, fmt.Errorf("cannot use %s, and nothing was changed: %w", o.dir, err)
-		}
+	if err := dir.checkCluster(ctx, p, cluster.ClusterUUID, cas); err != nil {
+		return r, cannotUse(err)
+	}
+	if err := dir.beginAttempt(); err != nil {
+		return r, cannotUse(err)
+	}
+	if dir.finished { // by a concurrent run
+		return r, nil
 	}
 	status, err := send(ctx, c, e, dir.value.Secret)
 	if err != nil {
+		dir.dropIfRefused(err)
 		return r, explained(c, err)
 	}
 	stated, _, _ := fetchMembers(ctx, c.API, dir.value) // otherwise the first update records the members

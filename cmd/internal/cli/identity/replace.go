@@ -22,7 +22,7 @@ func (d *directory) checkCluster(ctx context.Context, p *cli.Program, uuid strin
 	}
 	recorded := parseRecord(present.record).UUID
 	urls, _ := parseURLFile(urlFile, present.urls)
-	if urls == nil || recorded == uuid || !exists(d.file(tokenFile)) {
+	if d.mayReplace || urls == nil || recorded == uuid || !exists(d.file(tokenFile)) {
 		return nil
 	}
 	c, err := p.ClientAt(urls, present.trusted())
