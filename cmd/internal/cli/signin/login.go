@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -72,9 +73,24 @@ func newSignIn(ctx context.Context, p *cli.Program, f cli.ClientFlags) (*signIn,
 	}
 	dir, err := p.SessionDir()
 	if err == nil {
-		err = localfile.MkdirPrivate(dir)
+		err = createSessionDir(p, dir)
 	}
 	return &signIn{p: p, c: c, clusterUUID: info.ClusterUUID, verifier: oauth2.GenerateVerifier(), state: rand.Text()}, err
+}
+
+// createSessionDir makes root continue as the owner of the place where the directory goes. Under sudo -E, that is a
+// user's home, in which the user could neither read nor remove root's files.
+func createSessionDir(p *cli.Program, dir string) error {
+	existing := dir
+	for !cli.Exists(existing) && existing != filepath.Dir(existing) {
+		existing = filepath.Dir(existing)
+	}
+	if p.OwnsProcess {
+		if err := localfile.ActAsOwner(existing); err != nil {
+			return err
+		}
+	}
+	return localfile.MkdirPrivate(dir)
 }
 
 // address returns the page at which the person signs in.

@@ -1,0 +1,90 @@
+package main
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
+)
+
+// foreignGroup has no members.
+const foreignGroup = 54321
+
+// directoryOfNobody returns a directory of the user nobody, with foreignGroup, and the IDs of that user.
+func directoryOfNobody(t *testing.T) (dir string, uid, gid int) {
+	t.Helper()
+	nobody, err := user.Lookup("nobody")
+	if err != nil || os.Geteuid() != 0 {
+		t.Skip("only root can act as the user nobody")
+	}
+	uid, _ = strconv.Atoi(nobody.Uid)
+	gid, _ = strconv.Atoi(nobody.Gid)
+	dir = t.TempDir()
+	openTo(t, dir)
+	if err := os.Chown(dir, uid, foreignGroup); err != nil {
+		t.Fatal(err)
+	}
+	return dir, uid, gid
+}
+
+func TestRootKeepsAGroupsAccessToAnEnrolledDirectory(t *testing.T) {
+	t.Parallel()
+	dir, _, gid := directoryOfNobody(t)
+	env := []string{"JETON_URL=" + nodetest.Start(t, 1).Nodes[0].URL(), "JETON_PASSWORD=" + nodetest.Password}
+	enroll := func(verb string) outcome {
+		cmd := command(t, "enroll", dir)
+		cmd.Stdin = strings.NewReader(jeton(t, env, "", "token", verb, "elastic/fleet-server/a", "--enroll").stdout)
+		return finish(t, cmd)
+	}
+	files := []string{dir + "/token", dir + "/url"}
+	shareWith := func(gid int) {
+		for _, path := range files {
+			if err := errors.Join(os.Chown(path, -1, gid), os.Chmod(path, 0o640)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	enroll("create")
+	shareWith(gid)
+	for _, o := range []outcome{finish(t, command(t, "token", "renew", "--identity", dir)), enroll("rotate")} {
+		if o.code != exitOK || o.stderr != "" {
+			t.Errorf("%+v", o)
+		}
+	}
+	for _, path := range files {
+		if info, err := os.Stat(path); err != nil || info.Mode() != 0o640 || int(info.Sys().(*syscall.Stat_t).Gid) != gid {
+			t.Errorf("the group can no longer read %s: %v", path, err)
+		}
+	}
+
+	shareWith(foreignGroup + 1)
+	before := testkit.ReadFile(t, files[0])
+	enroll("rotate").expect(t, exitFailed, "", "member of that group")
+	if testkit.ReadFile(t, files[0]) != before {
+		t.Error("the token was replaced although its group cannot be kept")
+	}
+}
+
+func TestLoginThroughSudoLeavesNothingOfRootsInTheHome(t *testing.T) {
+	t.Parallel()
+	home, uid, _ := directoryOfNobody(t)
+	cmd := command(t, "login", "--no-browser", "--url", nodetest.Start(t, 1).Nodes[0].URL())
+	cmd.Env = append(cmd.Env, "HOME="+home)
+	finish(t, cmd).expect(t, exitUsage, "", "no code was pasted")
+	if err := filepath.Walk(filepath.Join(home, ".config"), func(path string, info fs.FileInfo, err error) error {
+		if err == nil && int(info.Sys().(*syscall.Stat_t).Uid) != uid {
+			t.Errorf("%s belongs to root", path)
+		}
+		return err
+	}); err != nil {
+		t.Error(err)
+	}
+}
