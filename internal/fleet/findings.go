@@ -52,15 +52,15 @@ func findings(list List, now time.Time) []Finding {
 			all = append(all, Finding{Text: "further guards or proxies of " + namespace + " need attention; see", Remedy: command(listCommand, namespace+"/*")})
 		}
 	}
-	all = append(all, lacking("the cluster's CA, and cannot connect again", outdated)...)
-	return append(all, lacking("the next CA, and will fail after the switch", behind)...)
+	all = append(all, lacking("the cluster's CA, and cannot connect again", "an enrolled machine needs a string from `jeton token rotate --enroll`", outdated)...)
+	return append(all, lacking("the next CA, and will fail after the switch", "an enrolled machine fetches that CA within five minutes, or logs why it cannot", behind)...)
 }
 
-func lacking(what string, instances []Instance) []Finding {
+func lacking(what, ifEnrolled string, instances []Instance) []Finding {
 	if instances == nil {
 		return nil
 	}
-	text := "guards and proxies that lack " + what + ": " + some(instances, Name) + "; replace their CA files with the output of"
+	text := "guards and proxies that lack " + what + ": " + some(instances, Name) + "; " + ifEnrolled + "; on other machines, replace the CA file with the output of"
 	return []Finding{{Text: text, Remedy: command("jeton node ca")}}
 }
 

@@ -174,7 +174,7 @@ func confirmSwitch(ctx context.Context, p *cli.Program, c *cli.Client, ifReady, 
 	if err := readiness.Write(p.Stderr); err != nil || readiness.Ready() {
 		return err
 	}
-	advice := "give them the certificates from `jeton ca cert`"
+	advice := "give them the certificates from `jeton ca cert` (enrolled machines fetch those within five minutes)"
 	if ca.Stage == "idle" {
 		advice = "run `jeton ca rotate --prepare`, and " + advice
 	}
