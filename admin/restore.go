@@ -34,6 +34,8 @@ type RestoreReport struct {
 	DryRun    bool       // nothing was changed: this is what the restore would do
 	CA        RestoredCA // "" if it is no longer known
 	DueTokens DueTokens  // empty unless the restore brings records back
+
+	EnrolledTokens EnrolledTokens
 }
 
 // RestoredCA is what a restore did with the cluster's CA.
@@ -173,16 +175,18 @@ func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreR
 // preview returns what the restore would do. This node's state has the whole stage,
 // because propose waits for that.
 func (st *staging) preview() (RestoreReport, error) {
-	after, code := st.commit.PreviewState(st.service.state.Current())
+	before := st.service.state.Current()
+	after, code := st.commit.PreviewState(before)
 	if err := st.refused(code, false); err != nil {
 		return RestoreReport{}, err
 	}
-	report := reportOf(after, st.service.now())
+	report := reportOf(before, after, st.service.now())
 	report.DryRun = true
 	return report, nil
 }
 
 func (st *staging) switchOver(ctx context.Context) (RestoreReport, error) {
+	before := st.service.state.Current()
 	code, again, err := st.service.security.Propose(ctx, st.commit)
 	if err == nil && code != fsm.Exists {
 		err = st.refused(code, again)
@@ -199,7 +203,7 @@ func (st *staging) switchOver(ctx context.Context) (RestoreReport, error) {
 		return RestoreReport{}, &RestoreError{ID: st.commit.ID, Err: peer.ErrOutcomeUnknown} // another restore has already followed
 	}
 	st.service.logger.Info("a backup was restored", "id", restored.ID, "index", restored.Source.Index, "foreign", restored.Foreign)
-	return reportOf(state, st.service.now()), nil
+	return reportOf(before, state, st.service.now()), nil
 }
 
 // refused returns why the restore did not take effect; nil if it did.
@@ -235,7 +239,7 @@ func (s *Service) LastRestore(ctx context.Context, who security.Identity, id str
 	case id != "" && last.ID != id:
 		return RestoreReport{}, &NodeError{NodeUnknown, "the last restore was not [" + id + "] but [" + last.ID + "]: it did not happen, or another restore followed it"}
 	}
-	return reportOf(state, s.now()), nil
+	return reportOf(state, state, s.now()), nil
 }
 
 // openCA returns the backup's CA with its key, or nil without a passphrase.

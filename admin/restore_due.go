@@ -30,14 +30,16 @@ func (l *TokenNames) add(t *fsm.ServiceToken) {
 }
 
 // reportOf returns the report of the state's last restore. The due tokens are not stored, so a later
-// report lacks those that have been renewed or rotated since.
-func reportOf(state *fsm.State, now time.Time) RestoreReport {
-	report := RestoreReport{Restored: *state.Restored()}
+// report lacks those that have been renewed or rotated since. A later report also has no state from
+// before the restore, and lacks the enrolled tokens that only that state shows.
+func reportOf(before, state *fsm.State, now time.Time) RestoreReport {
+	report := RestoreReport{Restored: *state.Restored(), EnrolledTokens: lockedOut(before, state)}
 	if !report.Foreign && !report.BringBack {
 		return report // every token has kept its value
 	}
 	for t := range security.DueTokens(state, report.At) {
 		switch {
+		case undoesEnrollment(before, state, &t): // its machine never had the restored value
 		case t.Expires <= report.Source.Made: // nobody can have renewed it after the backup
 		case t.Expires <= now.UnixMilli():
 			report.DueTokens.Expired.add(&t)

@@ -90,6 +90,7 @@ func parseLayout(now func() time.Time) *template.Template {
 		"limited":      func(roles []string) bool { return roles != nil },
 		"sentence":     func(text string) string { return sentence(errors.New(text)) },
 		"command":      shell.Command,
+		"enroll":       remedy.Enroll,
 		"reenroll":     remedy.Reenroll,
 		"repair":       remedy.Repair,
 		"spelled":      remedy.Spelled,

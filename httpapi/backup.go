@@ -115,6 +115,9 @@ func restoreBodyOf(r admin.RestoreReport) response.Restore {
 	if due := r.DueTokens; due.Recovering.Total+due.Expired.Total > 0 {
 		body.DueTokens = response.DueTokens{Recovering: tokenNamesOf(due.Recovering), Expired: tokenNamesOf(due.Expired)}
 	}
+	if e := r.EnrolledTokens; e.Deleted.Total+e.Reset.Total+e.Foreign.Total > 0 {
+		body.EnrolledTokens = response.EnrolledTokens{Deleted: tokenNamesOf(e.Deleted), Reset: tokenNamesOf(e.Reset), Foreign: tokenNamesOf(e.Foreign)}
+	}
 	return body
 }
 

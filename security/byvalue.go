@@ -161,7 +161,7 @@ func (s *Service) foundIn(state *fsm.State, t *fsm.ServiceToken, kind token.Kind
 	_, refusal := s.directory.byTokenRecord(state, t, proves)
 	f := found{ofAccount: true, Finding: token.Finding{
 		Found: true, Kind: kind, Owner: t.Account, Name: t.Name, Active: refusal == nil,
-		Created: t.Created, Expires: t.Expires, LastUsed: t.LastUsed,
+		Created: t.Created, Expires: t.Expires, LastUsed: t.LastUsed, Enrolled: t.Enrollment() != fsm.Enrollment{},
 	}}
 	var c fsm.Command = &fsm.DeleteServiceToken{Account: t.Account, Name: t.Name, ID: t.ID}
 	if !proves(t.Hash) {

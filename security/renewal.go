@@ -152,7 +152,7 @@ func (s *Service) refuseSecondHolder(ctx context.Context, holder Identity) error
 		}
 	}
 	return s.refuseRenewal(ctx, holder, fmt.Sprintf("another holder has already renewed this value, at %s: give each machine its own token, "+
-		"or if the token was stolen, rotate it with --grace 0", time.UnixMilli(t.Renewal.At).UTC().Format(time.RFC3339)))
+		"or if the token was stolen, rotate it with --grace 0, and add --enroll for an enrolled machine", time.UnixMilli(t.Renewal.At).UTC().Format(time.RFC3339)))
 }
 
 func (s *Service) refuseRenewal(ctx context.Context, who Identity, why string) error {

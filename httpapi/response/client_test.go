@@ -14,7 +14,7 @@ var update = flag.Bool("update", false, "write client/responses.go")
 // The server and jeton/client cannot import each other, so the client has a copy of these types.
 // NAME=OTHER gives a type another name there.
 var copiedTypes = []struct{ file, names string }{
-	{"httpapi/response/response.go", "Members Member CA CACertificate CANode Restore DueTokens TokenNames Backup Counts RestoredRecords"},
+	{"httpapi/response/response.go", "Members Member CA CACertificate CANode Restore DueTokens EnrolledTokens TokenNames Backup Counts RestoredRecords"},
 	{"httpapi/response/verification.go", "Verification VerifiedNode"},
 	{"internal/person/responses.go", "Profile=Person WhoAmI ProviderStatus"},
 	{"internal/remedy/responses.go", "LeftBehind LeftCredential Command=Remedy"},

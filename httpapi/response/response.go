@@ -87,12 +87,20 @@ type Restore struct {
 	Counts          Counts            `json:"counts"`
 	Records         []RestoredRecords `json:"records"`
 	DueTokens       DueTokens         `json:"due_tokens,omitzero"`
+	EnrolledTokens  EnrolledTokens    `json:"enrolled_tokens,omitzero"`
 }
 
 // DueTokens are the renewable tokens that fell due between a backup and a restore that brings records back.
 type DueTokens struct {
 	Recovering TokenNames `json:"recovering"` // their holders repeat the renewal by themselves
 	Expired    TokenNames `json:"expired"`    // a person must rotate them
+}
+
+// EnrolledTokens are the tokens of the enrolled machines that a restore locks out.
+type EnrolledTokens struct {
+	Deleted TokenNames `json:"deleted"` // a person must create them again
+	Reset   TokenNames `json:"reset"`   // to a time before their machines enrolled; a person must rotate them
+	Foreign TokenNames `json:"foreign"` // their machines may lack this cluster's CA and addresses
 }
 
 // TokenNames lists tokens as NAMESPACE/SERVICE/NAME.

@@ -240,6 +240,7 @@ components:
         counts: {$ref: BackupCounts}
         records: {type: array, items: {$ref: RestoredRecords}}
         due_tokens: {$ref: DueTokens}
+        enrolled_tokens: {$ref: EnrolledTokens}
     DueTokens:
       type: object
       description: The renewable tokens that fell due between the backup and a restore that brings records back, and have no new value yet. Absent if there are none.
@@ -247,6 +248,14 @@ components:
       properties:
         recovering: {$ref: TokenNames, description: Their holders repeat the renewal by themselves.}
         expired: {$ref: TokenNames, description: A person must rotate them.}
+    EnrolledTokens:
+      type: object
+      description: The tokens of the enrolled machines that the restore locks out. Absent if there are none. Only a dry run and the restore's first response have all of them.
+      required: [deleted, reset, foreign]
+      properties:
+        deleted: {$ref: TokenNames, description: A person must create them again.}
+        reset: {$ref: TokenNames, description: They are reset to a time before their machines enrolled. A person must rotate them.}
+        foreign: {$ref: TokenNames, description: "Their machines enrolled with a different cluster, and may lack this cluster's CA and addresses."}
     TokenNames:
       type: object
       required: [total, names]

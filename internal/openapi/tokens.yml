@@ -336,6 +336,7 @@ components:
         name: {type: string, description: "The service token or trust, also for an access token that was made from one."}
         previous: {type: boolean, description: The token had this value before its last rotation.}
         renewed_from: {type: string, description: The address from which this value has renewed itself.}
+        enrolled: {type: boolean, description: The service token is for an enrolled machine.}
         active: {type: boolean, description: The value is accepted now.}
         creation: {$ref: UnixMillis}
         expiration: {$ref: UnixMillis}

@@ -37,6 +37,11 @@ func Reenroll(account, name string) Command {
 	return c
 }
 
+// Enroll returns the command that creates a token, and prints its enrollment string.
+func Enroll(account, name string) Command {
+	return Command{Command: "jeton token create", Flags: "--enroll", Operands: []string{account, name}}
+}
+
 // Repair returns the command that gives an expired token a new value that works.
 func Repair(account, name string, renewable bool) Command {
 	c := Rotate(account, name)

@@ -31,6 +31,8 @@ type Finding struct {
 	Previous bool `json:"previous,omitempty"`
 	// RenewedFrom is the address from which the value has renewed itself. That holder has the current value.
 	RenewedFrom string `json:"renewed_from,omitempty"`
+	// Enrolled is true if the service token is for an enrolled machine, to which nobody delivers a secret.
+	Enrolled bool `json:"enrolled,omitempty"`
 	// Active is true if the value is accepted now.
 	Active   bool  `json:"active"`
 	Created  int64 `json:"creation,omitempty"`

@@ -66,6 +66,7 @@ It names the renewable tokens that fell due since the backup, and says which nee
 			return restoreTable(answer).Write(w)
 		})
 		adviseAfterRestore(p.Stderr, answer)
+		nameLockedOut(p.Stderr, answer)
 		if err == nil && answer.CA == "rotation_failed" {
 			err = fmt.Errorf("the CA of the backup was not restored: repeat the command with --id=%s to try again", shell.Quote(answer.ID))
 		}
@@ -152,6 +153,25 @@ func adviseAfterRestore(w io.Writer, r jetonclient.Restore) {
 	if l := r.DueTokens.Expired; l.Total > 0 {
 		fmt.Fprintf(w, "These renewable tokens have expired since the backup, so their holders are locked out. Within a week, run "+
 			"'jeton token rotate ACCOUNT/NAME' for each, with --enroll for an enrolled machine, and deliver the new secret: %s\n", tokenNames(l, len(l.Names)))
+	}
+}
+
+// nameLockedOut prints the enrolled machines that must enroll again.
+func nameLockedOut(w io.Writer, r jetonclient.Restore) {
+	name := func(l jetonclient.TokenNames, why, verb string) {
+		if l.Total > 0 {
+			fmt.Fprintf(w, "The restore locks out these enrolled machines%s. Enroll each again with a string from 'jeton token %s ACCOUNT/NAME --enroll': %s\n",
+				why, verb, tokenNames(l, len(l.Names)))
+		}
+	}
+	name(r.EnrolledTokens.Deleted, ", because it deletes their tokens", "create")
+	name(r.EnrolledTokens.Reset, ", because the backup lacks their enrollment", "rotate")
+	if l := r.EnrolledTokens.Foreign; l.Total > 0 {
+		fmt.Fprintf(w, "These machines enrolled with the other cluster. A machine is locked out if it lacks this cluster's addresses or CA, "+
+			"and then needs a string from 'jeton token rotate ACCOUNT/NAME --enroll': %s\n", tokenNames(l, len(l.Names)))
+	}
+	if r.Foreign {
+		fmt.Fprintln(w, "Any machine that enrolled after the backup must enroll again; the other cluster's audit log names those machines.")
 	}
 }
 

@@ -182,7 +182,8 @@ func tokenRevokeCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
     jeton token revoke shop/web/host1
 
 If the file has the previous secret of a rotation, only that is revoked. So to keep a leaked token's
-callers running, rotate it, give them the new secret, and then revoke the leaked one.`,
+callers running, rotate it, give them the new secret, and then revoke the leaked one. For an enrolled
+machine, rotate the token with --enroll, and enroll the machine again.`,
 		Args: cli.AccountAndNameArgs,
 	}
 	output := cli.OutputFlag(cmd.Flags())

@@ -14,7 +14,11 @@ func (t TokenInfo) ExpiredWarning(c *cli.Client) string {
 	if t.Renewable { // its holder may have given up
 		use = "while it was in use, because nothing renewed it; revoke it if nothing needs it, or"
 	}
-	return fmt.Sprintf("the token %s expired %s %s give its callers a new secret from: %s", t.qualifiedName(), cli.Minute(t.Expires), use, t.rotateCommand(c, false))
+	repair := "give its callers a new secret"
+	if t.Enrollment != (enrollment{}) {
+		repair = "enroll its machine again with a string"
+	}
+	return fmt.Sprintf("the token %s expired %s %s %s from: %s", t.qualifiedName(), cli.Minute(t.Expires), use, repair, t.rotateCommand(c, false))
 }
 
 // rotateCommand returns the command that gives the token a new value that works. That of an enrolled token, or with

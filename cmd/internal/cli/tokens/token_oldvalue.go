@@ -31,9 +31,15 @@ func (o *OldValues) Add(t TokenInfo) {
 	if !t.PreviousInUse {
 		return
 	}
+	advice := "give its callers the new secret"
+	if t.Enrollment.Awaited {
+		advice = "give the enrollment string to 'jeton enroll' on its machine"
+	} else if t.Enrollment.At != 0 {
+		advice = "check that its callers use the enrolled directory, and enroll any other machine with its own token"
+	}
 	if o.count++; o.count <= maxOldValues {
-		o.named = append(o.named, fmt.Sprintf("the previous secret of %s is still in use (last used %s) and expires %s: give its callers the new secret",
-			t.qualifiedName(), cli.UsedHour(t.PreviousLastUsed), cli.Minute(t.PreviousUntil)))
+		o.named = append(o.named, fmt.Sprintf("the previous secret of %s is still in use (last used %s) and expires %s: %s",
+			t.qualifiedName(), cli.UsedHour(t.PreviousLastUsed), cli.Minute(t.PreviousUntil), advice))
 	}
 }
 

@@ -56,7 +56,9 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 	if err != nil {
 		return err
 	}
-	if strings.Contains(strings.TrimSpace(value), "\n") {
+	if enrollment, ok := token.LoneEnrollment(value); ok {
+		value = enrollment.Reveal()
+	} else if strings.Contains(strings.TrimSpace(value), "\n") {
 		// A single line goes as it is, because the node also finds a token inside a URL or an assignment.
 		if value, err = localfile.Token([]byte(value)); err != nil || value == "" {
 			return errors.New("--value-file has several lines: give one token, on one line")
@@ -77,9 +79,7 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 	if len(f.DifferentNodes) > 0 {
 		p.Notef("warning: the file token of this name has a different secret on %s; if they should accept this one, copy its line in service_tokens to them", cli.Visible(strings.Join(f.DifferentNodes, ", ")))
 	}
-	if f.RenewedFrom != "" {
-		p.Notef("warning: this secret was renewed from %s, which has the token's current secret; unless that is its owner, rotate the token with --grace 0", cli.Visible(f.RenewedFrom))
-	}
+	adviseAboutHolder(p, c, f)
 	switch {
 	case !f.Found && f.Advice != "":
 		return fmt.Errorf("some nodes did not answer, and may have this token; %s", cli.Visible(f.Advice))
@@ -91,6 +91,20 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 		p.Notef("%s", cli.Visible(f.Advice))
 	}
 	return nil
+}
+
+// adviseAboutHolder says how to lock an attacker out of a token whose secret a machine makes.
+func adviseAboutHolder(p *cli.Program, c *cli.Client, f jetonclient.Finding) {
+	flags := strings.TrimSpace(enrollFlag(f.Enrolled) + " --grace 0")
+	switch {
+	case f.RenewedFrom != "":
+		p.Notef("warning: this secret was renewed from %s, which has the token's current secret; unless that is its owner, rotate the token with %s", cli.Visible(f.RenewedFrom), flags)
+	case !f.Enrolled || f.Previous:
+	case f.Revoked:
+		p.Notef("the token's machine is locked out; enroll it again with a string from: %s", c.Command("jeton token create", "--enroll", f.Owner, f.Name))
+	default:
+		p.Notef("an enrolled machine has this secret; if the secret has leaked, enroll the machine again with a string from: %s", c.Command("jeton token rotate", flags, f.Owner, f.Name))
+	}
 }
 
 // findingText describes a finding. With gathered, the nodes were asked for their latest uses.
