@@ -15,6 +15,7 @@ import (
 	"jeton/cluster"
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/clocks"
 	"jeton/internal/clustersettings"
 	"jeton/internal/freshness"
 	"jeton/internal/integrity"
@@ -31,6 +32,7 @@ type adapter struct {
 	security    *security.Service // set before the cluster is opened, as is admin
 	admin       *admin.Service
 	certs       *certificates
+	clock       *clocks.Clock
 	cluster     atomic.Pointer[cluster.Cluster]
 	names       sync.Map                            // id → peer.Node, the latest that the state knew
 	leaving     atomic.Bool                         // this node asked to be removed
@@ -76,7 +78,7 @@ func (a *adapter) ReadIndex(ctx context.Context) (index uint64, err error) {
 
 // Permit implements security.Log.
 func (a *adapter) Permit() freshness.Permit {
-	if c := a.cluster.Load(); c != nil {
+	if c := a.cluster.Load(); c != nil && a.clock.WhyBehind() == "" {
 		return c.Permit()
 	}
 	return freshness.Permit{}
@@ -122,7 +124,7 @@ func (a *adapter) TransferLeadership(ctx context.Context, id string) error {
 
 // whenOpen waits until the cluster is open, and then calls f. A node that has just
 // started opens it within a moment. If the node waits for other nodes to form a
-// cluster, whenOpen returns an error at once.
+// cluster, or if its clock is far behind, whenOpen returns an error at once.
 func (a *adapter) whenOpen(ctx context.Context, f func(*cluster.Cluster) error) error {
 	if a.cluster.Load() == nil && a.waiting.Load() == nil {
 		select {
@@ -130,6 +132,9 @@ func (a *adapter) whenOpen(ctx context.Context, f func(*cluster.Cluster) error) 
 		case <-a.closing:
 		case <-ctx.Done():
 		}
+	}
+	if why := a.clock.WhyBehind(); why != "" {
+		return &security.NotReadyError{Reason: why + "; nothing was changed; use another node"}
 	}
 	return a.do(f)
 }

@@ -285,7 +285,9 @@ func (n *Node) keepCertificates() {
 	defer tick.Stop()
 	logged := map[string]string{}
 	for {
-		n.certs.maintain(registry{n.adapter}.Sign)
+		if n.clock.WhyBehind() == "" { // otherwise the new certificate could have expired already
+			n.certs.maintain(registry{n.adapter}.Sign)
+		}
 		n.watchIdentity()
 		n.checkDates(logged)
 		n.advanceCA(n.ctx)

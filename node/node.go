@@ -201,7 +201,7 @@ func (n *Node) start(ctx context.Context) error {
 		n.adapter.withdraw()
 	}
 	n.clock, n.comparer = n.openClock(), n.newComparer()
-	n.certs.now = n.clock.Now
+	n.certs.now, n.adapter.clock = n.clock.Now, n.clock
 	n.log.Info("other nodes and clients connect to this node at its published addresses",
 		"transport", n.adapter.self.TransportAddress, "http", published, "not_published", settings.OtherAddresses(s.TransportPublish(), s.HTTPPublish()))
 	if n.audit, err = openAudit(n.opts, id, n.log); err != nil {

@@ -2,6 +2,7 @@
 //
 // Each node compares its clock with those of the voters. If a majority agrees on a time that its own clock
 // does not show, the node uses theirs. Whatever cannot be undone waits for a time that a majority has reached.
+// One time server can mislead all clocks, so a leap of that time is believed only after a hold.
 // docs/operate/clocks.md has the rules for operators.
 //
 // A clock is remembered by its origin: the time that it showed when this machine's boot clock was zero. Nobody
@@ -9,6 +10,7 @@
 package clocks
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -24,6 +26,9 @@ const Tolerance = 10 * time.Second
 
 // Topic asks a node for the time of its machine.
 const Topic = "clock"
+
+// askBelieved is the request for the node's believed time too, which follows after a space. Earlier releases ignore it.
+const askBelieved = "believed"
 
 const (
 	// askTimeout bounds the error of a reading, so it must be well below Tolerance.
@@ -62,24 +67,37 @@ type Clock struct {
 type view struct {
 	agreed   time.Time // by a majority of several voters, when they last agreed
 	reached  time.Time // by a majority
+	believed time.Time // reached, but without a leap that is on hold
 	farthest time.Time // of the voters' clocks, from this machine's
 	// settled means that nothing spoke against the time of Now at the last comparison.
 	settled bool
-	// holdEnd is when a lone node will believe its clock, on the boot clock; 0: it does.
+	// holdEnd is when the node will believe a leap, on the boot clock; 0: there is no hold.
 	holdEnd time.Duration
+	alone   bool // as in poll
+	// floor is a date and not an origin; see floorAtStart. It is zero once the node is alone or the voters have agreed.
+	floor time.Time
 }
 
 // New returns a Clock that shows this machine's time until Run has compared it.
 func New(cfg Config) *Clock {
 	c := &Clock{cfg: cfg}
 	c.solo = c.load()
-	c.view.Store(&view{})
+	var v view
+	if !c.solo.guessed {
+		v.believed, v.floor = c.solo.reached, c.floorAtStart()
+	}
+	c.view.Store(&v)
 	return c
 }
 
 // Answer answers Topic.
-func (c *Clock) Answer(context.Context, []byte) ([]byte, error) {
-	return c.cfg.Wall().UTC().MarshalText()
+func (c *Clock) Answer(_ context.Context, request []byte) ([]byte, error) {
+	shown, err := c.cfg.Wall().UTC().MarshalText()
+	believed := c.view.Load().believed
+	if err != nil || string(request) != askBelieved || believed.IsZero() {
+		return shown, err
+	}
+	return believed.Add(c.cfg.Boot()).UTC().AppendText(append(shown, ' '))
 }
 
 // Now returns this machine's time, or the majority's if that differs.
@@ -96,7 +114,8 @@ func (c *Clock) Now() time.Time {
 
 // Reached returns a time that this node and a majority of the voters have reached, or zero if it knows none.
 func (c *Clock) Reached() time.Time {
-	reached := c.view.Load().reached
+	v := c.view.Load()
+	reached := earlier(v.reached, v.believed)
 	if reached.IsZero() {
 		return reached
 	}
@@ -107,7 +126,7 @@ func (c *Clock) Reached() time.Time {
 // the clocks leave that open.
 func (c *Clock) Latest() time.Time {
 	v := c.view.Load()
-	if !v.settled {
+	if !v.settled || v.believed.Sub(v.reached) > MaxLeap {
 		return time.Time{}
 	}
 	return slices.MaxFunc([]time.Time{v.reached.Add(c.cfg.Boot()), c.Now()}, time.Time.Compare)
@@ -171,19 +190,27 @@ func (c *Clock) compare(ctx context.Context) bool {
 	asking, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	began := c.cfg.Boot()
-	answers := c.cfg.Ask(asking, Topic, nil)
+	answers := c.cfg.Ask(asking, Topic, []byte(askBelieved))
 	ended := c.cfg.Boot()
 	if len(answers) == 0 || ctx.Err() != nil || ended-began > Tolerance/2 { // the process was paused
 		return false
 	}
 	p, own, v := c.count(answers, ended), c.origin(), *c.view.Load()
 	if p.alone {
-		c.solo.observe(own, ended, c.cfg.Logger)
-		v = view{reached: c.solo.reached, holdEnd: c.solo.holdEnd, settled: own.After(c.solo.reached.Add(-MaxLeap))}
-	} else if v = p.advance(v, own); !v.reached.IsZero() {
-		c.solo = solo{reached: v.reached, saved: c.solo.saved}
+		v = view{reached: own, settled: true, alone: true}
+		c.solo.observe(own, ended)
+	} else if v = p.advance(v, own); len(p.origins) >= p.majority() {
+		c.solo.follow(v, p.believed, ended)
 	}
-	c.view.Store(&v)
+	if !v.reached.IsZero() {
+		v.believed, v.holdEnd = c.solo.reached, c.solo.holdEnd
+	}
+	if v.settled {
+		v.floor = time.Time{}
+	}
+	if previous := c.view.Swap(&v); previous.holdEnd != v.holdEnd {
+		c.logHold()
+	}
 	c.save()
 	c.logChange()
 	return true
@@ -191,8 +218,9 @@ func (c *Clock) compare(ctx context.Context) bool {
 
 // poll is what the voters have answered.
 type poll struct {
-	origins []time.Time // the latest first
-	voters  int
+	origins  []time.Time // the latest first
+	believed []time.Time // the origins of the times that the voters believe
+	voters   int
 	// alone means that no majority can check this node's clock: it is the only voter, or most run an older release.
 	alone bool
 }
@@ -206,11 +234,15 @@ func (c *Clock) count(answers []peer.Answer, ended time.Duration) (p poll) {
 		}
 		p.voters++
 		votes = votes || a.ID == c.cfg.Self
-		var shown time.Time
+		var shown, believed time.Time
+		first, second, _ := bytes.Cut(a.Body, []byte(" "))
 		if peer.IsUnknownTopic(a.Err) {
 			older++
-		} else if a.Err == nil && shown.UnmarshalText(a.Body) == nil {
+		} else if a.Err == nil && shown.UnmarshalText(first) == nil {
 			p.origins = append(p.origins, shown.Add(-ended))
+			if believed.UnmarshalText(second) == nil {
+				p.believed = append(p.believed, believed.Add(-ended))
+			}
 		}
 	}
 	slices.SortFunc(p.origins, func(a, b time.Time) int { return b.Compare(a) })
@@ -222,7 +254,7 @@ func (p poll) majority() int { return p.voters/2 + 1 }
 
 // advance returns the view after the poll. Without a majority of answers, the remembered clocks run on.
 func (p poll) advance(v view, own time.Time) view {
-	v.settled, v.holdEnd = false, 0
+	v.settled, v.alone = false, false
 	if len(p.origins) < p.majority() {
 		return v
 	}

@@ -2,36 +2,38 @@ package clocks
 
 import (
 	"fmt"
-	"log/slog"
+	"slices"
 	"time"
 
 	"jeton/internal/integrity"
 )
 
 const (
-	// MaxLeap is the largest step of its clock that a lone node believes at once. It is longer than a restart, and
+	// MaxLeap is the largest step of the time that a node believes at once. It is longer than a restart, and
 	// shorter than the time for which a used JWT is kept after its expiry.
 	MaxLeap = 5 * time.Minute
 	// MaxJoinTTL is the longest life of a join token. One that expires later is from a clock that was ahead.
 	MaxJoinTTL = 30 * 24 * time.Hour
-	// holdOff is how long a lone node must run before it believes a larger step. Somebody should have looked by then.
+	// holdOff is how long a node must run before it believes a larger step. Somebody should have looked by then.
 	holdOff = 24 * time.Hour
 	// saveInterval must be well below MaxLeap.
 	saveInterval = time.Minute
 )
 
-// solo is the time that a node has reached if no other can check its clock. Such a node cannot tell a wrong date
-// from a long downtime. So after a leap, its previous clock runs on for holdOff.
+// solo is the time that a node believes. Neither a lone node nor a whole cluster can tell a wrong date
+// from a long downtime. So after a leap, the previous clock runs on for holdOff.
 type solo struct {
 	reached time.Time // an origin
-	// claimed is the earliest origin that the machine's clock has had during the hold. A further leap is therefore
+	// claimed is the earliest origin that the observed clock has had during the hold. A further leap is therefore
 	// not believed together with the first.
 	claimed time.Time
 	holdEnd time.Duration // on the boot clock; 0: there is no hold
 	saved   time.Time
+	guessed bool // reached is only Config.LastRun, so it is neither saved nor sent to other nodes
 }
 
-func (s *solo) observe(own time.Time, boot time.Duration, log *slog.Logger) {
+func (s *solo) observe(own time.Time, boot time.Duration) {
+	s.guessed = false
 	if s.holdEnd != 0 {
 		if s.claimed = earlier(s.claimed, own); boot >= s.holdEnd {
 			s.reached = s.claimed
@@ -39,31 +41,57 @@ func (s *solo) observe(own time.Time, boot time.Duration, log *slog.Logger) {
 	}
 	switch leap := own.Sub(s.reached); {
 	case leap.Abs() <= MaxLeap:
-		if s.holdEnd != 0 {
-			log.Info("this node purges by its own clock again")
-		}
 		s.reached, s.holdEnd = own, 0
 	case boot >= s.holdEnd:
 		s.claimed, s.holdEnd = own, boot+holdOff
-		log.Warn(holdText("this node", leap, holdOff))
 	}
 }
 
-// Hold says that the node with that name does not believe its clock yet, and what to do. It is empty if it does.
+// follow observes the time that a majority has reached. believed has the times that the voters believe.
+func (s *solo) follow(v view, believed []time.Time, boot time.Duration) {
+	if s.guessed { // a node that joins during a hold must hold off too
+		s.reached, s.guessed = v.reached, false
+		if len(believed) > 0 {
+			s.reached = slices.MaxFunc(believed, time.Time.Compare)
+		}
+	}
+	if !v.settled && v.reached.Before(s.reached.Add(-MaxLeap)) {
+		return // a minority must not set the time back
+	}
+	// If a voter believes this time already, then nothing has leaped: this node was down.
+	if slices.ContainsFunc(believed, func(t time.Time) bool { return t.Sub(v.reached).Abs() <= MaxLeap }) {
+		s.reached, s.holdEnd = v.reached, 0
+	}
+	s.observe(v.reached, boot)
+}
+
+// Hold says that the node with that name does not believe a leap yet, and what to do. It is empty without a hold.
 func (c *Clock) Hold(name string) string {
 	v := c.view.Load()
 	if v.holdEnd == 0 {
 		return ""
 	}
-	return holdText(name, c.origin().Sub(v.reached), max(0, v.holdEnd-c.cfg.Boot()))
+	leap := v.reached.Sub(v.believed)
+	var what string
+	switch {
+	case v.alone && leap < 0:
+		what = "%s finds its clock set back by %s. No other node can check the date, so it keeps the later times in its records"
+	case v.alone:
+		what = "%s was down for %s, or its clock has leaped ahead. No other node can check the date, so it keeps what has expired since"
+	case leap < 0:
+		what = "%s finds the voters' clocks set back by %s. Their time server may be wrong, so it keeps the later times in its records"
+	default:
+		what = "%s finds that the cluster was down for %s, or that the voters' clocks have leaped ahead. It keeps what has expired since"
+	}
+	return fmt.Sprintf(what+" for another %s. If the date is wrong, correct it", name, roughly(leap.Abs()), roughly(max(0, v.holdEnd-c.cfg.Boot())))
 }
 
-func holdText(who string, leap, left time.Duration) string {
-	what := "was down for " + roughly(leap) + ", or its clock has leaped ahead. No other node can check the date, so it keeps what has expired since"
-	if leap < 0 {
-		what = "finds its clock set back by " + roughly(leap.Abs()) + ". No other node can check the date, so it keeps the later times in its records"
+func (c *Clock) logHold() {
+	if warning := c.Hold("this node"); warning != "" {
+		c.cfg.Logger.Warn(warning)
+	} else {
+		c.cfg.Logger.Info("this node purges by the current time again")
 	}
-	return fmt.Sprintf("%s %s for another %s. If the date is wrong, correct it", who, what, roughly(left))
 }
 
 // stored is the file. Its times are those of the moment when it was written, so downtime does not count.
@@ -76,11 +104,12 @@ type stored struct {
 // load treats a damaged file like a missing one, because a node must start all the same.
 func (c *Clock) load() solo {
 	file, err := integrity.ReadJSON[stored](c.cfg.File)
-	if err != nil || file.Reached.IsZero() {
+	guessed := err != nil || file.Reached.IsZero()
+	if guessed {
 		file = stored{Reached: c.cfg.LastRun.Round(0)}
 	}
 	boot := c.cfg.Boot()
-	s := solo{reached: file.Reached.Add(-boot)}
+	s := solo{reached: file.Reached.Add(-boot), guessed: guessed}
 	if file.HoldMillis > 0 {
 		s.claimed, s.holdEnd = file.Claimed.Add(-boot), boot+time.Duration(file.HoldMillis)*time.Millisecond
 	}
@@ -89,7 +118,7 @@ func (c *Clock) load() solo {
 
 func (c *Clock) save() {
 	s, boot := &c.solo, c.cfg.Boot()
-	if time.Since(s.saved) < saveInterval {
+	if s.guessed || time.Since(s.saved) < saveInterval {
 		return
 	}
 	s.saved = time.Now()

@@ -1,13 +1,12 @@
 package clocks
 
 import (
-	"log/slog"
 	"testing"
 	"time"
 )
 
 func TestALoneNodeBelievesALeapAfterADayButNotASecondOneWithIt(t *testing.T) {
-	log, began := slog.New(slog.DiscardHandler), time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
+	began := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 	afterDowntime, wrong := began.Add(time.Hour), began.AddDate(1, 0, 0)
 	s := solo{reached: began}
 	for _, step := range []struct {
@@ -21,7 +20,7 @@ func TestALoneNodeBelievesALeapAfterADayButNotASecondOneWithIt(t *testing.T) {
 		{"near the end of the second hold", 2 * holdOff, wrong, afterDowntime},
 		{"at its end", 2*holdOff + time.Minute, wrong, wrong},
 	} {
-		if s.observe(step.own, step.boot, log); !s.reached.Equal(step.reached) {
+		if s.observe(step.own, step.boot); !s.reached.Equal(step.reached) {
 			t.Errorf("%s, the node has reached %s, want %s", step.what, s.reached, step.reached)
 		}
 	}

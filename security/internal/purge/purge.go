@@ -83,7 +83,7 @@ func (p Purger) deleteLateJoinTokens(ctx context.Context, state *fsm.State, afte
 }
 
 // hasEnded reports whether an OAuth token can be dropped. One that was issued after a leap ends by the clock that
-// issued it. Otherwise such tokens would fill their owner's limit while a lone node holds off.
+// issued it. Otherwise such tokens would fill their owner's limit while the node holds off.
 func (p Purger) hasEnded(t *fsm.OAuthToken) bool {
 	return t.Until <= p.Reached.UnixMilli() || t.Created > p.Reached.Add(clocks.MaxLeap).UnixMilli() && t.Until <= p.Now.UnixMilli()
 }

@@ -147,11 +147,10 @@ func TestTwoVotersPurgeByTheEarlierClock(t *testing.T) {
 func TestWhatHasExpiredByAMajorityOfTheClocksIsPurgedAndLogged(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w := start(t, 3, nil)
+		w, skip := startSkipping(t)
 		w.issue(w.Leader(), "old")
-		for _, n := range w.Nodes {
-			w.machine(n.Name).setClock(40 * 24 * time.Hour)
-		}
+		w.leap(40 * 24 * time.Hour)
+		skip(25 * time.Hour)
 		w.says("the logs", func() (all string) {
 			for _, n := range w.Nodes {
 				all += w.machine(n.Name).log.String()
