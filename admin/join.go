@@ -44,7 +44,7 @@ func (s *Service) BootstrapCluster(ctx context.Context, f Bootstrap) (created bo
 	if err != nil || code != fsm.OK {
 		return false, err
 	}
-	return true, s.RaiseLevel(ctx, s.state.Level(), []string{f.Node.ID})
+	return true, s.RaiseLevel(ctx, s.maxLevel, []string{f.Node.ID})
 }
 
 // JoinToken lets one new node join. Value is one line of text with a single-use secret.

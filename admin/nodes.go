@@ -30,7 +30,7 @@ type Node struct {
 	Answers bool // whether it answered just now; if not, its own figures are 0 or -1
 	NodeStats
 	Index uint64 // of the last log entry in its state
-	Level int    // the newest feature level that it supports
+	Level int    // the newest feature level that it announces
 
 	State   NodeState
 	Replica bool // it does not vote unless it is promoted
@@ -86,6 +86,8 @@ type nodeInfo struct {
 	NodeReport
 	Index uint64 `json:"index"`
 	Level int    `json:"level"`
+	// Supported is the level of the node's release. It is above Level if node.max_feature_level holds the node back.
+	Supported int `json:"supported_level"`
 
 	err error // why the node did not answer
 }

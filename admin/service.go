@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"log/slog"
@@ -15,7 +16,7 @@ import (
 	"jeton/security/token"
 )
 
-// Config is what a Service needs; all fields but Reached, Report, Compare, VerifyFiles and TempDir are required.
+// Config is what a Service needs; all fields but Reached, Report, Compare, VerifyFiles, TempDir and MaxLevel are required.
 type Config struct {
 	Security *security.Service
 	Peers    Peers
@@ -40,6 +41,8 @@ type Config struct {
 	// TempDir is where a restore buffers a large backup of unknown length; "" is the
 	// system's directory for temporary files.
 	TempDir string
+	// MaxLevel is the highest feature level to which this node lets the cluster rise; 0 is the level of State.
+	MaxLevel int
 }
 
 // Service runs the cluster; see the package comment.
@@ -58,6 +61,7 @@ type Service struct {
 	verifyFiles  func(context.Context) FileReport
 	logger       *slog.Logger
 	tempDir      string
+	maxLevel     int
 	room         func(wanted int64) int64 // see memory.Room
 	restoring    sync.Mutex               // held while this node restores a backup
 	survey       survey
@@ -90,6 +94,7 @@ func New(c Config) *Service {
 		verifyFiles:  c.VerifyFiles,
 		logger:       c.Logger,
 		tempDir:      c.TempDir,
+		maxLevel:     cmp.Or(c.MaxLevel, c.State.Level()),
 		room:         memory.Room,
 	}
 }
@@ -124,7 +129,8 @@ const topicCertificates = "certificates"
 func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]byte, error) {
 	return map[string]func(context.Context, []byte) ([]byte, error){
 		security.TopicInfo: func(context.Context, []byte) ([]byte, error) {
-			return json.Marshal(nodeInfo{NodeStats: s.stats(), NodeReport: s.report(), Index: s.state.Index(), Level: s.state.Level()})
+			level := max(s.maxLevel, s.state.Current().Level())
+			return json.Marshal(nodeInfo{NodeStats: s.stats(), NodeReport: s.report(), Index: s.state.Index(), Level: level, Supported: s.state.Level()})
 		},
 		topicFiles:        func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(s.verifyFiles(ctx)) },
 		topicRoom:         s.answerRoom,

@@ -168,7 +168,7 @@ type RecoverCluster struct {
 	Member Member `json:"member"` // the survivor, by its new id
 	// Retired are the ids of Raft's configuration.
 	Retired []string `json:"retired"`
-	Level   int      `json:"level"` // the newest that the survivor knows
+	Level   int      `json:"level"` // the new cluster has at least this level
 	// Outstanding is the part of Settings.Outstanding, in milliseconds, that was not waited
 	// for before the disk was changed.
 	Outstanding int64 `json:"outstanding,omitempty"`

@@ -176,7 +176,9 @@ func plan(id *identity, s Survivor, tail leaseTail) (*recovery, error) {
 	member := *self
 	member.ID, member.Key = peer.NewID(), "" // certify makes the key; the node records it once it leads
 	r := &recovery{
-		UUID: token.NewSecret().Reveal(), Member: member, Level: fsm.Level,
+		UUID: token.NewSecret().Reveal(), Member: member,
+		// The recovery needs this level. The node raises it further when it starts, unless node.max_feature_level holds it.
+		Level:       max(s.state.Level(), fsm.WithdrawalsLevel),
 		Kept:        keptName(s.LastTerm, s.LastIndex),
 		Outstanding: tail.outstanding.Milliseconds(),
 	}

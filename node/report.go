@@ -10,7 +10,7 @@ import (
 // report is what this node tells the others about itself.
 func (n *Node) report() admin.NodeReport {
 	r := admin.NodeReport{ClockOffset: n.clock.Offset(), Settings: n.opts.Settings.MustAgree(), Integrity: n.integrityProblem()}
-	warnings := []string{n.clock.Hold(n.Name()), n.bootstrapLeftOn(), n.diskSpace().warning(n.Name()), n.repairWarning(), n.latenessWarning()}
+	warnings := []string{n.clock.Hold(n.Name()), n.bootstrapLeftOn(), n.diskSpace().warning(n.Name()), n.repairWarning(), n.latenessWarning(), n.levelWarning()}
 	// A node that bootstraps again is alone. A larger cluster stays green, so that an
 	// unauthenticated client cannot hold up a rolling restart.
 	if len(n.adapter.Members()) == 1 {
@@ -41,8 +41,10 @@ func (n *Node) warnOfDifferences() {
 		}
 	}
 	n.certs.caughtUp.Store(true)
-	if warning := n.bootstrapLeftOn(); warning != "" {
-		n.log.Warn(warning)
+	for _, warning := range []string{n.bootstrapLeftOn(), n.levelWarning()} {
+		if warning != "" {
+			n.log.Warn(warning)
+		}
 	}
 	for _, difference := range n.admin.LocalDifferences(n.ctx) {
 		n.log.Warn(difference)

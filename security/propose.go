@@ -200,12 +200,15 @@ func (p *proposer) commit(ctx context.Context, term uint64, c fsm.Command, entry
 type UpgradeError struct {
 	Older       []string // names of the members that run an older release
 	Unreachable []string // names of those that did not answer and may run an older release
+	Held        []string // names of those whose node.max_feature_level is too low
 }
 
 func (e *UpgradeError) Error() string {
 	switch {
 	case len(e.Older) > 0:
 		return "not all members of the cluster support this change, and nothing was changed: first upgrade the members that run an older release, [" + strings.Join(e.Older, ", ") + "]; `jeton node list` shows the versions"
+	case len(e.Held) > 0:
+		return "this change needs a higher feature level, and nothing was changed: first remove the setting node.max_feature_level of the members [" + strings.Join(e.Held, ", ") + "] and restart them; after that, the upgrade cannot be rolled back"
 	case len(e.Unreachable) > 0:
 		return "some members of the cluster may not support this change, and nothing was changed: the members [" + strings.Join(e.Unreachable, ", ") + "] do not answer, so their release is unknown: start them, or remove those that will not come back with `jeton node remove`"
 	default:
@@ -230,7 +233,7 @@ func (p *proposer) requireLevel(ctx context.Context, needed int) error {
 		return err
 	}
 	refusal := olderThan(ctx, p.peers, needed)
-	if len(refusal.Older)+len(refusal.Unreachable) == 0 && p.reaches(ctx, needed) {
+	if len(refusal.Older)+len(refusal.Held)+len(refusal.Unreachable) == 0 && p.reaches(ctx, needed) {
 		return nil
 	}
 	return refusal
@@ -259,10 +262,15 @@ func olderThan(ctx context.Context, peers Peers, level int) *UpgradeError {
 	e := &UpgradeError{}
 	header := ask(ctx, peers, TopicInfo, nil, func(m peer.Member, body []byte) error {
 		var n struct {
-			Level int `json:"level"`
+			Level     int `json:"level"`
+			Supported int `json:"supported_level"`
 		}
 		err := json.Unmarshal(body, &n)
-		if err == nil && n.Level < level {
+		switch {
+		case err != nil || n.Level >= level:
+		case n.Supported >= level:
+			e.Held = append(e.Held, m.Name)
+		default:
 			e.Older = append(e.Older, m.Name)
 		}
 		return err
@@ -271,6 +279,7 @@ func olderThan(ctx context.Context, peers Peers, level int) *UpgradeError {
 		e.Unreachable = append(e.Unreachable, f.Name)
 	}
 	slices.Sort(e.Older)
+	slices.Sort(e.Held)
 	slices.Sort(e.Unreachable)
 	return e
 }

@@ -23,6 +23,8 @@ type Settings struct {
 	PathData    string // relative to the working directory, unless absolute
 	PathLogs    string // likewise; "" = PathData/logs
 
+	NodeMaxFeatureLevel int // 0 = that of the release
+
 	// How a new node finds its cluster.
 	InitialMasterNodes []string // node names, in the same order on every node
 	SeedHosts          []string // host:port; names are resolved for each connection

@@ -146,3 +146,10 @@ func TestTheAuditLogIsOnAndFitsTheVolumeUnlessSettingsSayOtherwise(t *testing.T)
 		}
 	}
 }
+
+func TestTheFeatureLevelIsHeldInTheEnvironmentWhereAnOlderReleaseToleratesIt(t *testing.T) {
+	pod := decode[apps.StatefulSet](t, render(t, "maxFeatureLevel: 12")["statefulset.yaml"], 0).Spec.Template.Spec
+	if env := pod.Containers[0].Env; !slices.Contains(env, core.EnvVar{Name: "JETON_NODE_MAX_FEATURE_LEVEL", Value: "12"}) {
+		t.Errorf("the environment is %v", env)
+	}
+}

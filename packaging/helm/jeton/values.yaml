@@ -6,6 +6,9 @@ replicas: 3
 # Whether pods with empty volumes may form a new cluster. Set it to false once the cluster exists.
 bootstrap: true
 
+# Holds the feature level, so that an upgrade can be rolled back; see docs/operate/upgrade.md. 0 holds nothing.
+maxFeatureLevel: 0
+
 image:
   repository: jeton
   # By default the chart's appVersion. For a tag of digits, use --set-string.

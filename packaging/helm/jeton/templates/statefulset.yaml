@@ -84,6 +84,10 @@ spec:
             - name: JETON_KUBERNETES_CA_CONFIG_MAP
               value: {{ $name }}-ca
             {{- end }}
+            {{- with .Values.maxFeatureLevel }}
+            - name: JETON_NODE_MAX_FEATURE_LEVEL
+              value: {{ . | quote }}
+            {{- end }}
             # For commands that you run with kubectl exec.
             - name: JETON_URL
               value: https://{{ if $tls }}{{ include "jeton.host" . }}{{ else }}127.0.0.1{{ end }}:9200
