@@ -31,7 +31,7 @@ type Member struct {
 	HTTPAddress        string  `json:"http_address"`
 	Index              uint64  `json:"index"`
 	LeaseMillis        int64   `json:"lease_left_in_millis"` // 0: the node asks the leader before it accepts a credential
-	Level              int     `json:"level"`                // the highest feature level of its release; 0: no answer
+	Level              int     `json:"level"`                // the highest feature level that it announces; 0: no answer
 	State              string  `json:"state"`
 	Lag                *int64  `json:"lag"`                    // log entries behind the leader
 	LastContactMillis  *int64  `json:"last_contact_in_millis"` // since its last answer to the leader

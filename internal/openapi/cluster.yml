@@ -160,7 +160,7 @@ components:
         http_address: {type: string}
         index: {type: integer, format: int64, description: The last entry of the log that it has applied.}
         lease_left_in_millis: {type: integer, format: int64, description: "With 0, it asks the leader before it accepts a credential."}
-        level: {type: integer, description: "The highest feature level of its release, or 0 if it does not answer."}
+        level: {type: integer, description: "The highest feature level that its release and node.max_feature_level allow, or 0 if it does not answer."}
         state: {type: string, enum: [leader, ok, catching_up, settling, unwell, silent, leaving, uncallable]}
         lag: {type: [integer, "null"], format: int64, description: The entries by which it is behind the leader.}
         last_contact_in_millis: {type: [integer, "null"], format: int64}
