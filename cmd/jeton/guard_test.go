@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"jeton/cmd/internal/commandtest"
+	"jeton/internal/system/errno"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
@@ -380,7 +381,7 @@ func TestAGuardCountsAndLogsRequestsWithoutSecrets(t *testing.T) {
 			answers(t, g.admin+"/metrics", "", http.StatusOK, "\njeton_guard_"+line+"\n")
 		}
 		s.jeton("token", "revoke", "shop/web", "a")
-		if _, err := socket.in.ReadByte(); !errors.Is(err, syscall.ECONNRESET) {
+		if _, err := socket.in.ReadByte(); !errors.Is(err, errno.ECONNRESET) {
 			t.Errorf("after the revocation: %v", err)
 		}
 		answers(t, g.admin+"/metrics", "", http.StatusOK, `jeton_guard_aborted_requests_total{reason="revoked"} 1`)

@@ -3,10 +3,11 @@ package rawconn
 import (
 	"errors"
 	"net"
-	"syscall"
 	"testing"
 
 	"golang.org/x/net/nettest"
+
+	"jeton/internal/system/errno"
 )
 
 // connect returns both ends of a TCP connection.
@@ -40,7 +41,7 @@ func TestAResetConnectionFailsAsInPackageNet(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = Wrap(server).Read(make([]byte, 1))
-	if e, ok := errors.AsType[*net.OpError](err); !ok || e.Op != "read" || !errors.Is(err, syscall.ECONNRESET) {
+	if e, ok := errors.AsType[*net.OpError](err); !ok || e.Op != "read" || !errors.Is(err, errno.ECONNRESET) {
 		t.Errorf("read: %v, want a reset", err)
 	}
 }

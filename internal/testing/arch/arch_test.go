@@ -453,6 +453,10 @@ var rules = []rule{
 		pkg: "internal/system/longlock",
 	},
 	{
+		pkg:     "internal/system/errno",
+		foreign: []string{"golang.org/x/sys"},
+	},
+	{
 		pkg:     "internal/system/machine",
 		foreign: []string{"golang.org/x/sys"},
 	},
@@ -545,8 +549,8 @@ func TestEchosMiddlewareAndRealIPAreNotUsed(t *testing.T) {
 func (r rule) allows(importPath string) bool {
 	if pkg, ok := strings.CutPrefix(importPath, module+"/"); ok {
 		// Every package that shows text to people needs safetext and the reasons, and every one that
-		// reaches outside needs the machine. The state does neither.
-		if pkg == "internal/text/safetext" || pkg == "internal/reason" || pkg == "internal/system/machine" {
+		// reaches outside needs the machine and its error numbers. The state does neither.
+		if pkg == "internal/text/safetext" || pkg == "internal/reason" || pkg == "internal/system/machine" || pkg == "internal/system/errno" {
 			return r.pkg != "fsm"
 		}
 		return slices.ContainsFunc(r.ours, func(entry string) bool {

@@ -7,8 +7,9 @@ import (
 	"net/netip"
 	"os"
 	"sync"
-	"syscall"
 	"time"
+
+	"jeton/internal/system/errno"
 )
 
 // window is how many bytes may be sent and not yet read. Linux buffers about as much on loopback.
@@ -52,7 +53,7 @@ func (c *conn) Read(p []byte) (int, error) {
 		case hasPassed(c.readBy):
 			return 0, c.fail("read", os.ErrDeadlineExceeded)
 		case c.peer.closed && c.peer.reset:
-			return 0, c.fail("read", os.NewSyscallError("read", syscall.ECONNRESET))
+			return 0, c.fail("read", os.NewSyscallError("read", errno.ECONNRESET))
 		case c.received.Len() > 0 || len(p) == 0:
 			c.peer.writable.Broadcast()
 			return c.received.Read(p)
@@ -81,7 +82,7 @@ func (c *conn) Write(p []byte) (written int, err error) {
 		case hasPassed(c.writeBy):
 			return written, c.fail("write", os.ErrDeadlineExceeded)
 		case c.finished || c.peer.closed:
-			return written, c.fail("write", os.NewSyscallError("write", syscall.EPIPE))
+			return written, c.fail("write", os.NewSyscallError("write", errno.EPIPE))
 		}
 		part := p[written:min(len(p), written+window-c.peer.received.Len())]
 		c.peer.received.Write(part)

@@ -12,8 +12,9 @@ import (
 	"os"
 	"strconv"
 	"sync"
-	"syscall"
 	"time"
+
+	"jeton/internal/system/errno"
 )
 
 // Network is one machine, which has every IP address. It knows no name but localhost.
@@ -61,7 +62,7 @@ func (n *Network) Listen(address string) (net.Listener, error) {
 	}
 	for other := range n.listeners {
 		if other == at || other.Port() == at.Port() && (other.Addr().IsUnspecified() || at.Addr().IsUnspecified()) {
-			return nil, opError("listen", at, os.NewSyscallError("bind", syscall.EADDRINUSE))
+			return nil, opError("listen", at, os.NewSyscallError("bind", errno.EADDRINUSE))
 		}
 	}
 	l := &listener{network: n, at: at, changed: sync.NewCond(&n.mu)}
@@ -85,7 +86,7 @@ func (n *Network) DialContext(ctx context.Context, network, address string) (net
 	defer n.mu.Unlock()
 	l := n.listenerAt(to)
 	if l == nil || n.closed {
-		return nil, opError("dial", to, os.NewSyscallError("connect", syscall.ECONNREFUSED))
+		return nil, opError("dial", to, os.NewSyscallError("connect", errno.ECONNREFUSED))
 	}
 	near, far := n.connect(netip.AddrPortFrom(loopback, n.freePort()), to)
 	l.queue = append(l.queue, far)

@@ -13,6 +13,7 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/forward"
+	"jeton/internal/system/errno"
 	"jeton/internal/system/machine"
 )
 
@@ -43,7 +44,7 @@ func removeIfAbandoned(socket string) {
 	}
 	if c, err := net.Dial("unix", socket); err == nil {
 		_ = c.Close()
-	} else if errors.Is(err, errConnectionRefused) {
+	} else if errors.Is(err, errno.ECONNREFUSED) {
 		_ = os.Remove(socket) // if it stays, listening fails
 	}
 }

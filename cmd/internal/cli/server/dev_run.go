@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"syscall"
 
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/apply"
+	"jeton/internal/system/errno"
 )
 
 // devAttempts bounds the starts of a temporary cluster on free ports. A port is not reserved between the plan and
@@ -40,7 +40,7 @@ func runDev(ctx context.Context, p *cli.Program, o devOptions) (err error) {
 	r.log = p.ServerLogger(o.logLevel, "")
 	anyPorts := o.data == "" && o.http.first == 0 && o.transport.first == 0
 	for attempt := 1; ; attempt++ {
-		if err := r.attempt(ctx); !anyPorts || attempt == devAttempts || !errors.Is(err, syscall.EADDRINUSE) {
+		if err := r.attempt(ctx); !anyPorts || attempt == devAttempts || !errors.Is(err, errno.EADDRINUSE) {
 			return err
 		}
 		r.p.Notef("another program has taken a node's port, so the cluster is starting again")

@@ -1,7 +1,0 @@
-//go:build unix
-
-package proxy
-
-import "syscall"
-
-const errConnectionRefused = syscall.ECONNREFUSED

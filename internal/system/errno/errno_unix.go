@@ -1,0 +1,15 @@
+//go:build unix
+
+package errno
+
+import "syscall"
+
+// The error numbers of Unix.
+const (
+	EADDRINUSE   = syscall.EADDRINUSE
+	ECONNREFUSED = syscall.ECONNREFUSED
+	ECONNRESET   = syscall.ECONNRESET
+	EHOSTUNREACH = syscall.EHOSTUNREACH
+	ENETUNREACH  = syscall.ENETUNREACH
+	EPIPE        = syscall.EPIPE
+)
