@@ -11,10 +11,10 @@ import (
 	"net"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"jeton/internal/system/connlimit"
+	"jeton/internal/system/errno"
 	"jeton/internal/system/unreachable"
 )
 
@@ -222,7 +222,7 @@ func (d *dialer) refused(ctx context.Context, id string) bool {
 		if err == nil {
 			_ = conn.Close()
 		}
-		if !errors.Is(err, syscall.ECONNREFUSED) {
+		if !errors.Is(err, errno.ECONNREFUSED) {
 			return false
 		}
 	}

@@ -11,9 +11,10 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"syscall"
 
 	jetonclient "jeton/client"
+
+	"jeton/internal/system/errno"
 )
 
 const outcomeUnknown = "the outcome is unknown: check whether the change was made before you repeat it"
@@ -173,15 +174,15 @@ func (at Place) explain(err *url.Error) error {
 	switch {
 	case errors.As(err, &network) && network.Op == "proxyconnect":
 		return fmt.Errorf("cannot reach %s: the connection to the proxy failed: %w; correct the variable, or add %s to no_proxy", at, network.Err, at.node.Hostname())
-	case errors.Is(err, syscall.ECONNREFUSED) && at.remembered:
+	case errors.Is(err, errno.ECONNREFUSED) && at.remembered:
 		return fmt.Errorf("cannot reach %s: connection refused; if the cluster has moved, sign in at its new address with --url", at)
-	case errors.Is(err, syscall.ECONNREFUSED) && at.urlFile != "":
+	case errors.Is(err, errno.ECONNREFUSED) && at.urlFile != "":
 		return fmt.Errorf("cannot reach %s: connection refused; the node is down, or has been replaced: if all nodes were, add a present node's address to that file", at)
-	case errors.Is(err, syscall.ECONNREFUSED) && at.unattended:
+	case errors.Is(err, errno.ECONNREFUSED) && at.unattended:
 		return fmt.Errorf("cannot reach %s: connection refused; the node is down, or its address in --url or JETON_URL is wrong", at)
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errors.Is(err, errno.ECONNREFUSED):
 		return fmt.Errorf("cannot reach %s: connection refused; start a node with 'jeton start' or 'jeton dev', or give another address with --url or JETON_URL, as in 'jeton login --url URL'", at)
-	case errors.Is(err, syscall.ECONNRESET) && !at.unattended:
+	case errors.Is(err, errno.ECONNRESET) && !at.unattended:
 		return fmt.Errorf("cannot reach %s: connection reset; the node may be overloaded, so repeat the command, or give all nodes with --url", at)
 	case errors.As(err, &unknownAuthority):
 		return &UntrustedError{at}

@@ -9,7 +9,8 @@ import (
 	"net"
 	"os"
 	"strings"
-	"syscall"
+
+	"jeton/internal/system/errno"
 )
 
 // SecondCluster is the section of the manual that says how to get back to one cluster.
@@ -48,9 +49,9 @@ func diagnose(name, address string, err error) (cause, step string) {
 	switch {
 	case WithoutData(err):
 		return "the node at " + address + " is still joining, or its data is damaged or empty", "if this lasts, read its log"
-	case is(syscall.ECONNREFUSED):
+	case is(errno.ECONNREFUSED):
 		return "nothing listens at " + address, "start it"
-	case err == nil, is(context.DeadlineExceeded), is(os.ErrDeadlineExceeded), is(syscall.EHOSTUNREACH), is(syscall.ENETUNREACH):
+	case err == nil, is(context.DeadlineExceeded), is(os.ErrDeadlineExceeded), is(errno.EHOSTUNREACH), is(errno.ENETUNREACH):
 		return address + " does not respond", "check its machine and the network path to it"
 	default:
 		return fmt.Sprintf("connections to %s fail (%s)", address, innermost(err)), "check that " + name + " is the process at that address"
