@@ -176,6 +176,26 @@ func TestAnUnauthenticatedClientCannotKeepManyMalformedRequestsOpen(t *testing.T
 	})
 }
 
+func TestAStoppingGuardFinishesAPublicUploadOnABusyConnection(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		g := newShop(t).guard()
+		f := g.dialFramed()
+		f.post("/public")
+		upload := f.last
+
+		go g.Stop()
+		testkit.Eventually(t, "the GOAWAY", func() bool { return !f.settle() })
+		for range 6 { // these requests have crossed the GOAWAY
+			f.post("/public")
+		}
+		_ = f.WriteData(upload, true, []byte("the rest"))
+		if f.settle(); strings.Join(f.statuses, " ") != "200" {
+			t.Errorf("the responses are %q, want only the upload's 200", f.statuses)
+		}
+	})
+}
+
 // The large headers and bodies of the responses reach the connection in pieces, between which no frame may be added.
 func TestLargeRequestsPassWithNarrowAndWithWideWindows(t *testing.T) {
 	t.Parallel()

@@ -41,6 +41,8 @@ type windowConn struct {
 	net.Conn
 	window    int           // of the connection, while it is narrow
 	unhandled chan struct{} // has a value for each request that maxUnhandled counts; nil for a load balancer
+	unlimited chan struct{} // is closed when maxUnhandled no longer applies
+	lifted    sync.Once
 
 	http2  atomic.Bool // the client has sent its preface
 	wanted atomic.Bool // the next Write should widen the windows
@@ -73,6 +75,9 @@ func (c *windowConn) handled() {
 	default:
 	}
 }
+
+// liftLimit ends the counting of unhandled requests, and releases a Read that waits because of them.
+func (c *windowConn) liftLimit() { c.lifted.Do(func() { close(c.unlimited) }) }
 
 // Read implements net.Conn.
 func (c *windowConn) Read(p []byte) (n int, err error) {
@@ -131,6 +136,7 @@ func (c *windowConn) check(f frame) error {
 		c.latest = f.stream()
 		select {
 		case c.unhandled <- struct{}{}:
+		case <-c.unlimited:
 		case <-time.After(unhandledTimeout):
 			return errUnhandled
 		}
@@ -158,6 +164,7 @@ func (c *windowConn) Write(p []byte) (int, error) {
 		out = appendFrame(out, frameSettings, c.hiddenSetting)
 		out = appendFrame(out, frameWindowUpdate, binary.BigEndian.AppendUint32(nil, c.hiddenIncrement))
 		c.wide.Store(true)
+		c.liftLimit()
 	}
 	if _, err := c.Conn.Write(out); err != nil {
 		return 0, err
@@ -184,6 +191,8 @@ func (c *windowConn) narrow(f frame) {
 		c.used.giveBack(f.stream(), int(binary.BigEndian.Uint32(payload)))
 	case f.kind() == frameReset:
 		c.used.end(f.stream())
+	case f.kind() == frameGoAway: // net/http discards later requests, so they reach no handler and hold no memory
+		c.liftLimit()
 	}
 }
 

@@ -8,7 +8,7 @@ const (
 	initialWindow = 65535
 	headerSize    = 9
 
-	frameData, frameHeaders, frameReset, frameSettings, frameWindowUpdate, frameContinuation = 0, 1, 3, 4, 8, 9
+	frameData, frameHeaders, frameReset, frameSettings, frameGoAway, frameWindowUpdate, frameContinuation = 0, 1, 3, 4, 7, 8, 9
 
 	flagAck, flagEndStream, flagEndHeaders = 1, 1, 4
 	settingSize                            = 6

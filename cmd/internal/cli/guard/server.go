@@ -76,6 +76,7 @@ func (l listener) Accept() (net.Conn, error) {
 	peer, _ := netip.ParseAddrPort(accepted.RemoteAddr().String()) // that of a TCP connection
 	c := &conn{socket: socket, secure: l.tls != nil, shared: l.trusted.Contains(peer.Addr()), place: place}
 	c.Conn, c.window, c.unhandled = socket, narrowConnectionWindow, make(chan struct{}, maxUnhandled)
+	c.unlimited = make(chan struct{})
 	if c.secure {
 		c.Conn = tls.Server(socket, l.tls)
 	}
