@@ -189,14 +189,14 @@ func (p *Program) report(cmd *cobra.Command, err error) int {
 
 // UntilSignal returns a context that ends when a signal asks the command to end. It is for
 // commands that must clean up before they exit. After stop, a signal ends the process at
-// once.
+// once, unless it is a duplicate of the first.
 func UntilSignal(ctx context.Context) (_ context.Context, stop func()) {
 	signal.Ignore(syscall.SIGPIPE) // sent when the reader of the output has gone
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
 		signals = append(signals, syscall.SIGHUP)
 	}
-	return signal.NotifyContext(ctx, signals...)
+	return IgnoreDuplicateSignals(signal.NotifyContext(ctx, signals...))
 }
 
 // exitDrift is the exit code of apply --check if the cluster differs from the files.

@@ -175,7 +175,7 @@ func startSecrets(p *cli.Program, o *startOptions, data string, logger *slog.Log
 // runNode runs a node until a signal, or until it stops by itself.
 func runNode(ctx context.Context, o node.Options) error {
 	ignoreHangups(o.Logger)
-	ctx, ignoreSignals := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	ctx, ignoreSignals := cli.IgnoreDuplicateSignals(signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM))
 	defer ignoreSignals()
 	var running atomic.Pointer[node.Node]
 	mayStop := make(chan struct{})
