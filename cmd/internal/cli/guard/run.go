@@ -41,7 +41,7 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	signal.Ignore(syscall.SIGPIPE) // sent when the reader of a log has gone
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
-	ctx, restoreSignals := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	ctx, restoreSignals := cli.IgnoreDuplicateSignals(signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM))
 	defer restoreSignals()
 	g := &process{options: o, log: p.ServerLogger(slog.LevelInfo, "")}
 	var given *upstream

@@ -139,7 +139,7 @@ func (x *process) untilSignal(ctx context.Context) (_ context.Context, stop func
 		case <-ctx.Done():
 		}
 	}()
-	return ctx, func() { signal.Stop(signals); cancel(nil) }
+	return cli.IgnoreDuplicateSignals(ctx, func() { signal.Stop(signals); cancel(nil) })
 }
 
 // ignoreHangups keeps the proxy running when a service manager or logrotate asks it to reload.
