@@ -116,6 +116,7 @@ func (w *abortableWriter) passHeaders() {
 		below := w.ResponseWriter.Header()
 		clear(below)
 		maps.Copy(below, w.header)
+		RemoveConsoleCookies(below)
 	}
 }
 
@@ -124,16 +125,22 @@ func (w *abortableWriter) passRemainingHeaders() {
 	w.using.Lock()
 	defer w.using.Unlock()
 	w.passHeaders()
+	hasTrailers := false
 	for _, declared := range w.header["Trailer"] {
 		for name := range strings.SplitSeq(declared, ",") {
 			name = http.CanonicalHeaderKey(strings.TrimSpace(name))
 			w.ResponseWriter.Header()[name] = w.header[name]
+			hasTrailers = true
 		}
 	}
 	for name, values := range w.header {
 		if strings.HasPrefix(name, http.TrailerPrefix) {
 			w.ResponseWriter.Header()[name] = values
+			hasTrailers = true
 		}
+	}
+	if hasTrailers {
+		RemoveConsoleCookies(w.ResponseWriter.Header())
 	}
 }
 
@@ -220,9 +227,11 @@ func (w *abortableWriter) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 }
 
 // CloseNotify is for frameworks that assume it, such as Gin.
-func (w *abortableWriter) CloseNotify() <-chan bool {
+func (w *abortableWriter) CloseNotify() <-chan bool { return closeNotify(w.ctx) }
+
+func closeNotify(ctx context.Context) <-chan bool {
 	closed := make(chan bool, 1)
-	context.AfterFunc(w.ctx, func() { closed <- true })
+	context.AfterFunc(ctx, func() { closed <- true })
 	return closed
 }
 

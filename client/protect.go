@@ -78,7 +78,7 @@ func (v *identityValues) read(h http.Header) *identityValues {
 //
 // As behind a gateway, next does not see the header with the credential, and finds the caller in the
 // headers Remote-User, Remote-Groups, X-Jeton-Token, X-Jeton-Trust and X-Jeton-Subject.
-// [CallerFrom] is more convenient.
+// [CallerFrom] is more convenient. The handler cannot read or set the console's cookies; see [RemoveConsoleCookies].
 func (c *Client) Protect(next http.Handler, requirements ...string) http.Handler {
 	query, err := requirementQuery(requirements)
 	if err != nil {
@@ -138,7 +138,8 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, new(identityValues).read(identity)))
 	r.Header = withIdentity(r.Header, identity)
 	delete(r.Header, name)
-	serveCopy(g.next, w, r)
+	defer RemoveConsoleCookies(w.Header()) // the trailers, or all headers if the handler writes nothing
+	serveCopy(g.next, &cookieWriter{ResponseWriter: w, ctx: r.Context()}, r)
 }
 
 const keyHeader = "X-Api-Key"
@@ -274,6 +275,9 @@ func withIdentity(request, identity http.Header) http.Header {
 		if name != "Authorization" && !isIdentityHeader(name) {
 			header[name] = values
 		}
+	}
+	if header["Cookie"] != nil {
+		RemoveConsoleCookies(header)
 	}
 	// A reverse proxy removes the headers that Connection names.
 	if options := header["Connection"]; options != nil {

@@ -1,5 +1,6 @@
 // Package forward passes HTTP requests on to one upstream, for jeton guard and jeton proxy. It carries
 // gRPC, WebSockets, server-sent events and uploads of any size, and leaves paths and queries as they are.
+// It removes the console's cookies in both directions.
 package forward
 
 import (
@@ -10,6 +11,8 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+
+	"jeton/client"
 )
 
 // UndecidedHeader marks the 503 of a guard that has not passed the request on, which can therefore be repeated.
@@ -45,7 +48,8 @@ func NewHandler(o Options) *Handler {
 	}
 	return &Handler{httputil.ReverseProxy{
 		Rewrite: rewrite, Transport: o.Transport, ErrorHandler: fail, BufferPool: new(buffers),
-		ErrorLog: slog.NewLogLogger(o.Log.Handler(), slog.LevelDebug),
+		ModifyResponse: func(r *http.Response) error { client.RemoveConsoleCookies(r.Header); return nil },
+		ErrorLog:       slog.NewLogLogger(o.Log.Handler(), slog.LevelDebug),
 	}}
 }
 
@@ -81,6 +85,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		r.Body = u
 	}
 	h.reverse.ServeHTTP(w, r)
+	client.RemoveConsoleCookies(w.Header()) // the trailers
 	if duplex && r.ContentLength > 0 {
 		_ = r.Body.Close() // an unread body would break the connection's next request
 	}
@@ -95,6 +100,9 @@ func (w untyped) WriteHeader(status int) {
 	if h := w.Header(); h["Content-Type"] == nil {
 		h["Content-Type"] = nil
 	}
+	if status < http.StatusOK { // ModifyResponse does not see these responses
+		client.RemoveConsoleCookies(w.Header())
+	}
 	w.ResponseWriter.WriteHeader(status)
 }
 
@@ -106,6 +114,9 @@ func rewrite(r *httputil.ProxyRequest) {
 	*out.URL = url.URL{Path: in.Path, RawPath: in.RawPath, RawQuery: in.RawQuery, ForceQuery: in.ForceQuery}
 	if in.RawPath != "" && in.RawPath != in.EscapedPath() {
 		out.URL.Opaque = in.RawPath // net/http would encode it again, and turn %2F into a slash
+	}
+	if out.Header["Cookie"] != nil {
+		client.RemoveConsoleCookies(out.Header)
 	}
 	out.Trailer = nil // some servers merge trailers into the headers
 	if r.In.ProtoMajor == 2 && out.Body != nil {

@@ -376,7 +376,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cmd/internal/forward",
-		ours:    []string{"internal/system/localfile", "internal/system/rawconn"},
+		ours:    []string{"client", "internal/system/localfile", "internal/system/rawconn"},
 		foreign: []string{"golang.org/x/sys"},
 	},
 	{
