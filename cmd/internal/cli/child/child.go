@@ -70,7 +70,9 @@ func Run(ctx context.Context, child *exec.Cmd) error {
 		return context.Cause(ctx)
 	}
 	hideFromChild()
-	if err := child.Start(); err != nil {
+	release, err := start(child)
+	defer release()
+	if err != nil {
 		code := exitCannotRun
 		if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
 			code = exitNotFound
