@@ -36,7 +36,7 @@ var kinds = []kind{
 	}},
 	{name: "apache", dir: "/etc/apache2", reload: "apachectl graceful", refuse: refuseForApache, steps: []string{
 		"Save this as /etc/apache2/sites-enabled/jeton.conf. If another site has the same port, give --host or remove that site.",
-		"Install what it needs: apt install lua-socket lua-sec && a2enmod lua proxy_http setenvif ssl",
+		"Install what it needs: apt install lua-socket lua-sec && a2enmod headers lua proxy_http setenvif ssl",
 	}},
 	{name: "traefik", dir: "/etc/traefik", reload: "systemctl restart traefik", refuse: refuseForTraefik, notes: neverCuts, steps: []string{
 		"Save this as /etc/traefik/traefik.yml. It is both the static and the dynamic configuration, for Traefik 3.7.",

@@ -53,7 +53,7 @@ const (
 )
 
 // table is run through every entrance, and docs/reference/entrances.md is written from it.
-var table = slices.Concat(basics, serviceKeys, loadBalancers, realPrograms)
+var table = slices.Concat(basics, cookieGroups, serviceKeys, loadBalancers, realPrograms)
 
 var basics = []group{{title: "Callers", cases: []entranceCase{
 	{"A token, with forged identity headers in any spelling", asCaller, nil, func(_ *testing.T, d *deployment) string {

@@ -179,6 +179,8 @@ func mirror(w http.ResponseWriter, r *http.Request) {
 	switch r.URL.Path {
 	case "/socket":
 		echoSocket.ServeHTTP(w, r)
+	case "/cookies":
+		setCookies(w, r)
 	case "/report":
 		slowReport(w, r)
 	default:

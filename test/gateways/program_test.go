@@ -53,7 +53,7 @@ var programs = []program{
 			t.Fatal(err)
 		}
 		around := "ServerName localhost\nUser www-data\nGroup www-data\nErrorLog /dev/stderr\nDefaultRuntimeDir " + dir + "\nPidFile " + dir + "/pid\n"
-		for _, module := range []string{"mpm_event", "authz_core", "lua", "proxy", "proxy_http", "setenvif", "ssl"} {
+		for _, module := range []string{"mpm_event", "authz_core", "headers", "lua", "proxy", "proxy_http", "setenvif", "ssl"} {
 			around += apacheModule(module)
 		}
 		return []string{"-D", "FOREGROUND", "-f", write(t, dir, "apache2.conf", around+config)}
