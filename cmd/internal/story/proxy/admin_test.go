@@ -61,7 +61,7 @@ func revokedProxy(s shop) {
 	s.get("http://"+admin+"/readyz").want(http.StatusOK, "")
 
 	s.jeton("token", "revoke", "shop/web", "main")
-	s.get(local).want(http.StatusUnauthorized, "")
+	s.get(local).want(http.StatusBadGateway, "login_failed", "cannot log in as shop/web")
 	s.awaitStatus("http://"+admin+"/readyz", http.StatusServiceUnavailable)
 	s.get("http://"+admin+"/metrics").want(http.StatusOK, "", "\njeton_proxy_ready 0\n")
 	s.get("http://"+admin+"/livez").want(http.StatusOK, "")
