@@ -461,6 +461,11 @@ var rules = []rule{
 		foreign: []string{"golang.org/x/sys"},
 	},
 	{
+		pkg:     "internal/testing/dnstest",
+		ours:    []string{"internal/testing/testkit"},
+		foreign: []string{"golang.org/x/net/dns/dnsmessage"},
+	},
+	{
 		pkg: "internal/testing/memnet",
 	},
 	{
