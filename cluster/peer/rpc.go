@@ -10,9 +10,11 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"jeton/internal/system/connlimit"
@@ -237,6 +239,8 @@ func newHTTPClient(d *dialer) *http.Client {
 // it returns ErrUnreached if the question was certainly not sent, and ErrLost if it may
 // have been.
 func (c *client) call(ctx context.Context, id, name string, body []byte, answer any) error {
+	var connected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+id+"/"+name, bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -259,6 +263,9 @@ func (c *client) call(ctx context.Context, id, name string, body []byte, answer 
 	}
 	if errors.Is(err, ErrUnreached) {
 		return err
+	}
+	if err != nil && !connected.Load() { // ctx has ended during the dial
+		return fmt.Errorf("%w: %w", ErrUnreached, err)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrLost, err)

@@ -178,3 +178,19 @@ func TestMalformedQuestionsAreRefused(t *testing.T) {
 		}
 	})
 }
+
+// A client would otherwise be told that its revocation may have happened.
+func TestARequestThatEndsDuringTheDialWasNotSent(t *testing.T) {
+	ctx, giveUp := context.WithCancel(t.Context())
+	hanging := &dialer{
+		addresses: func(string) []string { return []string{"node1.test:9300"} },
+		tcp: func(context.Context, string, string) (net.Conn, error) {
+			giveUp()
+			<-t.Context().Done()
+			return nil, t.Context().Err()
+		},
+	}
+	if err := newClient(hanging, &Config{}).call(ctx, "node1", "revoke", nil, &struct{}{}); !errors.Is(err, ErrUnreached) {
+		t.Errorf("%v, want %v", err, ErrUnreached)
+	}
+}
