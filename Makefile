@@ -75,7 +75,7 @@ quick: format exported ## lint and test what differs from main, or from SINCE=co
 	GO="$(GO)" TIMEOUT=$(TIMEOUT) REPEAT=$(REPEAT) REPEATTIME=$(REPEATTIME) sh tools/lint/quick.sh $(SINCE)
 
 generate: ## write the client's types and the generated documents again
-	$(GO) test ./internal/resource ./internal/system/localfile ./httpapi/response ./internal/openapi ./internal/gateway ./cmd/internal/cli -update
+	$(GO) test ./internal/resource ./internal/system/dnscache ./internal/system/localfile ./httpapi/response ./internal/openapi ./internal/gateway ./cmd/internal/cli -update
 	$(GO) test ./cmd/jeton -run TestTheReferenceShowsTheHelp -update
 	cd test && $(GO) test ./gateways -run TestTheManualShowsTheTable -update
 
@@ -219,7 +219,7 @@ faults: ## whole nodes that are broken while clients use them: stories in five m
 	cd test && $(GO) test ./faults -v -count 1 -timeout $(FAULTSTIMEOUT) -run Faults \
 		-faults.runs=$(RUNS) -faults.seed=$(SEED) -faults.time=$(TIME)
 
-fleet: ## ten services as processes, through two CA rotations and a replaced node, then broken in six ways: 6 minutes
+fleet: ## ten services as processes, through two CA rotations, six faults, a silent resolver and the replacement of all nodes: 10 minutes
 	$(GO) test ./cmd/internal/story/fleet -v -count 1 -timeout $(TIMEOUT) -run Unattended -fleet
 
 floods: ## what strangers can do to a node, TIME=5s each: memory, and how long its users wait

@@ -87,6 +87,8 @@ type Config struct {
 	// Dial opens plain TCP connections to the cluster ports of others; nil is
 	// net.Dialer's.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Lookup resolves the names in Hosts; nil is net.Resolver's.
+	Lookup func(ctx context.Context, host string) ([]string, error)
 	// Certificate is this node's own, for the key that the members know. Roots are the
 	// CAs of the other nodes' certificates. Both are called for each connection, so they
 	// may change.

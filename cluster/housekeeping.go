@@ -111,7 +111,7 @@ func (c *Cluster) askSeeds() {
 }
 
 func (c *Cluster) seedHosts() formation.Seeds {
-	return formation.Seeds{Hosts: c.cfg.Hosts, Secret: c.cfg.Secret, Dial: c.cfg.Dial}
+	return formation.Seeds{Hosts: c.cfg.Hosts, Secret: c.cfg.Secret, Dial: c.cfg.Dial, Lookup: c.cfg.Lookup}
 }
 
 // findOthersEvery is how often a node looks for other clusters at the seed hosts. After

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/internal/system/dnscache"
 	"jeton/internal/system/logthrottle"
 	"jeton/internal/system/unreachable"
 )
@@ -74,7 +75,7 @@ func (r *leaderReport) unreachableVoters() string {
 
 // why describes the reason for which a member did not answer.
 func (r *leaderReport) why(id string, err error) string {
-	if errors.Is(err, context.DeadlineExceeded) {
+	if errors.Is(err, context.DeadlineExceeded) && !dnscache.ResolverFailed(err) {
 		return "no answer at " + strings.Join(r.c.addresses(id), ", ")
 	}
 	if unreachable.WithoutData(err) {

@@ -69,7 +69,7 @@ func (n *Node) join(ctx context.Context, peers net.Listener) error {
 func (n *Node) requestJoin(ctx context.Context, t peer.JoinToken, self peer.Node, csr []byte) (peer.Joined, error) {
 	began, wait := time.Now(), joinRetryMin
 	for {
-		joined, err := peer.RequestJoinWith(ctx, n.opts.Machine.DialContext, t, self, n.state.Level(), csr)
+		joined, err := peer.RequestJoinWith(ctx, n.dns.DialContext, t, self, n.state.Level(), csr)
 		if err == nil {
 			return joined, nil
 		}
@@ -191,7 +191,8 @@ func (n *Node) form(ctx context.Context, peers net.Listener) error {
 		CSR:      csr,
 		Level:    n.state.Level(),
 		Listener: peers,
-		Dial:     n.opts.Machine.DialContext,
+		Dial:     n.dns.DialContext,
+		Lookup:   n.dns.LookupHost,
 		Ballot:   ballot,
 		Keep:     n.keepBallot,
 		Joining:  n.id.Phase == phaseJoining,

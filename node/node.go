@@ -30,6 +30,7 @@ import (
 	"jeton/internal/comparison"
 	"jeton/internal/oidc"
 	"jeton/internal/overload"
+	"jeton/internal/system/dnscache"
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
 	"jeton/node/internal/clientport"
@@ -84,6 +85,7 @@ type Node struct {
 	log      *slog.Logger
 	id       *identity
 	certs    *certificates
+	dns      *dnscache.Cache
 	clock    *clocks.Clock
 	secret   *peer.JoinSecret // nil without one
 	state    *fsm.Machine
@@ -148,6 +150,7 @@ func (n *Node) start(ctx context.Context) error {
 	n.logStart(how.plan)
 	n.logIgnored()
 	n.warnOfDamagedCaches()
+	n.dns = n.openDNS()
 	if n.secret, err = n.joinSecret(); err != nil {
 		return err
 	}
@@ -341,7 +344,8 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 		Moved:       n.opts.Settings.Moved,
 		Dir:         dir,
 		Listener:    peers,
-		Dial:        n.opts.Machine.DialContext,
+		Dial:        n.dns.DialContext,
+		Lookup:      n.dns.LookupHost,
 		Clock:       n.leaseClock(),
 		Certificate: n.certs.certificate,
 		Roots:       n.certs.pool,

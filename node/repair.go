@@ -162,7 +162,7 @@ func (n *Node) requestRepair(ctx context.Context, peers net.Listener) (joined pe
 	n.log.Error(r.Damage.Error() + "; this node serves nothing from its data, and asks the cluster to replace it by a new member; see " + integrity.Runbook)
 	var logged logthrottle.Throttle
 	for wait := joinRetryMin; ; wait = min(2*wait, joinRetryMax) {
-		joined, err = peer.RequestRepair(ctx, n.opts.Machine.DialContext, cluster, request)
+		joined, err = peer.RequestRepair(ctx, n.dns.DialContext, cluster, request)
 		if refusal, final := errors.AsType[*peer.Refusal](err); final {
 			return joined, errNeedsOperator(r.Damage, "the cluster refuses it ("+refusal.Reason+")")
 		}

@@ -7,12 +7,14 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/internal/system/dnscache"
 )
 
 // listenAddress is one of a node's two ports, resolved.
@@ -163,6 +165,26 @@ type hostInfo struct {
 
 func thisMachine() hostInfo {
 	return hostInfo{os.Hostname, interfaceAddresses, lookupHost}
+}
+
+// withLastKnown lets a node that listens on a name restart while the DNS resolver fails. It only reads the data
+// directory, because other users' commands load the settings too.
+func (at hostInfo) withLastKnown(dataDir string) hostInfo {
+	lookup, failures := at.lookup, map[string]error{} // both ports usually have the same name, so wait only once
+	at.lookup = func(name string) ([]netip.Addr, error) {
+		if failures[name] == nil {
+			found, err := lookup(name)
+			if !dnscache.ResolverFailed(err) {
+				return found, err
+			}
+			failures[name] = err
+		}
+		if known := dnscache.Stored(filepath.Join(dataDir, dnscache.FileName), name); len(known) > 0 {
+			return known[:1], nil // the others may be from before a move
+		}
+		return nil, fmt.Errorf("the DNS resolver fails (%w); check this machine's name servers, or give an IP address", failures[name])
+	}
+	return at
 }
 
 // interfaceAddress is one of this machine's addresses.

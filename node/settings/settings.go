@@ -128,6 +128,7 @@ func loadAt(configDir string, overrides, environ []string, at hostInfo) (Setting
 	if err := s.defaultNodeName(at.hostname); err != nil {
 		return Settings{}, nil, err
 	}
+	at = at.withLastKnown(s.PathData)
 	if s.http, err = read.listenAddress("http", s.HTTPPort, at); err != nil {
 		return Settings{}, nil, err
 	}

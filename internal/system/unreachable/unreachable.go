@@ -42,7 +42,9 @@ func diagnose(name, address string, err error) (cause, step string) {
 	if other, found := errors.AsType[*OtherClusterError](err); found {
 		return other.Error() + " at " + address, "if that is " + name + " with an empty disk, stop it and follow " + SecondCluster
 	}
-	if dns, found := errors.AsType[*net.DNSError](err); found {
+	if dns, found := errors.AsType[*net.DNSError](err); found && !dns.IsNotFound {
+		return "the DNS resolver fails for " + dns.Name + ", and no last known address works", "check the name servers, and that its machine or container runs"
+	} else if found {
 		return "the name " + dns.Name + " does not resolve", "check that its machine or container runs under that name"
 	}
 	is := func(target error) bool { return errors.Is(err, target) }

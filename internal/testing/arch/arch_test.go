@@ -34,7 +34,7 @@ var rules = []rule{
 	commands("program", "cmd/internal/cli/...", "node"),
 	{
 		pkg:     "cmd/internal/cli",
-		ours:    []string{"client", "cmd/internal/cli/paste", "httpapi/response", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings"},
+		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings"},
 		foreign: []string{"github.com/spf13", "golang.org/x/term"},
 	},
 	{
@@ -77,12 +77,12 @@ var rules = []rule{
 	commands("tokens", "cmd/internal/cli/identity", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
+		ours:    []string{"internal/system/dnscache", "internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
 		pkg:     "node/settings",
-		ours:    []string{"internal/text/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/system/localfile", "internal/text/levenshtein", "internal/oidc", "internal/text/shell", "internal/text/timevalue", "internal/text/yamltext"},
+		ours:    []string{"internal/system/dnscache", "internal/text/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/system/localfile", "internal/text/levenshtein", "internal/oidc", "internal/text/shell", "internal/text/timevalue", "internal/text/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -305,7 +305,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster",
-		ours:    []string{"internal/integrity", "internal/system/longlock", "cluster/peer", "cluster/formation", "cluster/raftstore", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
+		ours:    []string{"internal/system/dnscache", "internal/integrity", "internal/system/longlock", "cluster/peer", "cluster/formation", "cluster/raftstore", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-autopilot", "golang.org/x/sys"},
 	},
 	{
@@ -373,6 +373,9 @@ var rules = []rule{
 	},
 	{
 		pkg: "internal/system/connlimit",
+	},
+	{
+		pkg: "internal/system/dnscache",
 	},
 	{
 		pkg:     "cmd/internal/forward",

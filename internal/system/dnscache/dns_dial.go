@@ -1,0 +1,74 @@
+package dnscache
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"time"
+)
+
+// attemptDelay is the head start that each address of a name has over the next address, as in RFC 8305.
+const attemptDelay = 250 * time.Millisecond
+
+// DialContext connects to host:port. The caller must verify the other side with TLS.
+func (c *dnsCache) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || !needsResolver(host) {
+		return c.dial(ctx, network, address)
+	}
+	addresses, unresolved := c.addresses(ctx, host)
+	if len(addresses) == 0 {
+		return nil, &net.OpError{Op: "dial", Net: network, Err: unresolved}
+	}
+	conn, err := c.dialFirst(ctx, network, addresses, port)
+	switch {
+	case err != nil && unresolved != nil:
+		err = fmt.Errorf("%w, and so does the last known address (%w)", unresolved, err)
+	case err == nil && unresolved == nil:
+		confirmed := mergeAddresses(addresses, nil)
+		c.update(host, func(e *dnsEntry) {
+			if len(e.known) > 0 && e.known[0] == confirmed[0] { // otherwise the resolver has responded again meanwhile
+				e.known = confirmed
+			}
+		})
+	}
+	return conn, err
+}
+
+// dialFirst returns the first connection that one of the addresses accepts, or the first error.
+func (c *dnsCache) dialFirst(ctx context.Context, network string, addresses []netip.Addr, port string) (net.Conn, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	conns, failures := make(chan net.Conn), make(chan error, len(addresses))
+	try := func(address netip.Addr) {
+		conn, err := c.dial(ctx, network, net.JoinHostPort(address.String(), port))
+		if err != nil {
+			failures <- err
+			return
+		}
+		select {
+		case conns <- conn:
+		case <-ctx.Done():
+			_ = conn.Close()
+			failures <- ctx.Err()
+		}
+	}
+	var first error
+	for untried, failed := addresses, 0; failed < len(addresses); {
+		var next <-chan time.Time
+		if len(untried) > 0 {
+			go try(untried[0])
+			untried, next = untried[1:], time.After(attemptDelay)
+		}
+		select {
+		case conn := <-conns:
+			return conn, nil
+		case err := <-failures:
+			first, failed = cmp.Or(first, err), failed+1
+		case <-next:
+		}
+	}
+	return nil, first
+}

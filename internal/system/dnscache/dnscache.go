@@ -1,0 +1,66 @@
+// Package dnscache keeps nodes reachable by name while the DNS resolver fails. Only TLS can tell whether a
+// remembered address still belongs to its node, so connections without TLS must not use this package.
+//
+// The module jeton/client has generated copies of the files dns_*.go, which therefore export no type or function.
+package dnscache
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"net/netip"
+
+	"jeton/internal/system/machine"
+)
+
+// FileName names a cache's file in a node's data directory, and in an enrolled directory.
+const FileName = "dns.json"
+
+// Cache remembers the addresses of host names.
+type Cache = dnsCache
+
+// New returns a Cache for a machine's resolver. If file is "", the addresses stay in memory.
+func New(on machine.Machine, file string, log *slog.Logger) *Cache {
+	return newDNSCache(on.LookupNetIP, on.DialContext, file, log)
+}
+
+// Stored returns the addresses that a cache's file has for a host.
+func Stored(file, host string) []netip.Addr { return readDNSFile(file)[host] }
+
+// ResolverFailed reports whether an error comes from a resolver that has not said whether the name exists.
+func ResolverFailed(err error) bool { return resolverFailed(err) }
+
+// LookupHost returns the addresses that DialContext would try.
+func (c *dnsCache) LookupHost(ctx context.Context, host string) ([]string, error) {
+	addresses, err := c.addresses(ctx, host)
+	if len(addresses) == 0 {
+		return nil, err
+	}
+	hosts := make([]string, len(addresses))
+	for i, address := range addresses {
+		hosts[i] = address.String()
+	}
+	return hosts, nil
+}
+
+// Patient wraps a function that dials through the cache. If that function fails while the lookup is still running,
+// it is called again after the resolver's response. A command that exited instead would never learn a node's new
+// address from a slow resolver.
+func (c *dnsCache) Patient(dial machine.DialFunc) machine.DialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		host, _, _ := net.SplitHostPort(address) // dial reports an invalid address
+		lookup := c.entry(host).running
+		if err == nil || lookup == nil {
+			return conn, err
+		}
+		select {
+		case <-lookup.done:
+			if lookup.err == nil {
+				return dial(ctx, network, address)
+			}
+		case <-ctx.Done():
+		}
+		return nil, err
+	}
+}
