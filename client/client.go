@@ -47,6 +47,11 @@ type Config struct {
 		DialContext(ctx context.Context, network, address string) (net.Conn, error)
 	}
 
+	// DNSFile, if set, names a file that keeps the nodes' last known IP addresses across restarts. With or without
+	// the file, the default transport dials those addresses for https nodes while the DNS resolver fails, and
+	// reports that to Logger. A Dialer that is not a [*net.Dialer] turns this off.
+	DNSFile string
+
 	// Token, or User with Password, authenticates the calls that read and change the cluster.
 	// Protect, Login and Transport never send them.
 	Token    Source
@@ -113,7 +118,7 @@ func New(config Config) (*Client, error) {
 	}
 	if c.transport == nil {
 		var err error
-		if c.transport, err = newTransport(config); err != nil {
+		if c.transport, err = newTransport(config, c.nodes.all); err != nil {
 			return nil, err
 		}
 	}
@@ -139,12 +144,15 @@ func parseNode(address string) (*url.URL, error) {
 	return u, nil
 }
 
-func newTransport(config Config) (http.RoundTripper, error) {
+func newTransport(config Config, nodes func() []*url.URL) (http.RoundTripper, error) {
 	// Otherwise each idle connection to a vanished node would make one request wait for its timeout.
 	keepAlive := net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 5 * time.Second, Count: 3}
+	if config.Dialer == nil {
+		config.Dialer = &net.Dialer{Timeout: connectTimeout, KeepAliveConfig: keepAlive}
+	}
 	transport := &http.Transport{
 		Proxy:                 http.ProxyFromEnvironment,
-		DialContext:           (&net.Dialer{Timeout: connectTimeout, KeepAliveConfig: keepAlive}).DialContext,
+		DialContext:           config.Dialer.DialContext,
 		TLSClientConfig:       &tls.Config{MinVersion: tls.VersionTLS12},
 		TLSHandshakeTimeout:   connectTimeout,
 		ResponseHeaderTimeout: time.Minute, // above a node's request.timeout
@@ -152,8 +160,9 @@ func newTransport(config Config) (http.RoundTripper, error) {
 		IdleConnTimeout:       90 * time.Second,
 		DisableCompression:    true,
 	}
-	if config.Dialer != nil {
-		transport.DialContext = config.Dialer.DialContext
+	if plain, ok := config.Dialer.(*net.Dialer); ok { // a different dialer, such as a tunnel, may resolve names elsewhere
+		d := newNodeDialer(plain, config, nodes)
+		transport.DialContext, transport.Proxy = d.dial, d.proxy
 	}
 	if config.CAFile == "" && config.Locate == nil {
 		return transport, nil

@@ -48,6 +48,7 @@ type dnsEntry struct {
 	known   []netip.Addr
 	running *dnsLookup // nil between lookups
 	failing bool       // the resolver has failed in the last lookup
+	settled bool       // a lookup has ended since this process started
 }
 
 type dnsLookup struct {
@@ -132,7 +133,7 @@ func (c *dnsCache) resolve(host string, l *dnsLookup) {
 		c.log.Info("the DNS resolver responds again", "name", host)
 	}
 	c.update(host, func(e *dnsEntry) {
-		e.running, e.failing = nil, failing
+		e.running, e.failing, e.settled = nil, failing, true
 		if l.err == nil {
 			e.known = mergeAddresses(l.found, e.known)
 		} else if !failing { // no such host

@@ -25,6 +25,16 @@ func (c *dnsCache) DialContext(ctx context.Context, network, address string) (ne
 		return nil, &net.OpError{Op: "dial", Net: network, Err: unresolved}
 	}
 	conn, err := c.dialFirst(ctx, network, addresses, port)
+	if e := c.entry(host); err != nil && !e.settled {
+		// A command that exited now would never learn a node's new address from a slow resolver.
+		select {
+		case <-e.running.done:
+			if e.running.err == nil {
+				return c.dialFirst(ctx, network, e.running.found, port)
+			}
+		case <-ctx.Done():
+		}
+	}
 	switch {
 	case err != nil && unresolved != nil:
 		err = fmt.Errorf("%w, and so does the last known address (%w)", unresolved, err)

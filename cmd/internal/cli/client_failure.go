@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	jetonclient "jeton/client"
-
+	"jeton/internal/system/dnscache"
 	"jeton/internal/system/errno"
 )
 
@@ -174,6 +174,8 @@ func (at Place) explain(err *url.Error) error {
 	switch {
 	case errors.As(err, &network) && network.Op == "proxyconnect":
 		return fmt.Errorf("cannot reach %s: the connection to the proxy failed: %w; correct the variable, or add %s to no_proxy", at, network.Err, at.node.Hostname())
+	case dnscache.ResolverFailed(err):
+		return fmt.Errorf("cannot reach %s: %w; check this machine's DNS name servers", at, err.Err)
 	case errors.Is(err, errno.ECONNREFUSED) && at.remembered:
 		return fmt.Errorf("cannot reach %s: connection refused; if the cluster has moved, sign in at its new address with --url", at)
 	case errors.Is(err, errno.ECONNREFUSED) && at.urlFile != "":

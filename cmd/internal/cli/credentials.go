@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -19,6 +20,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"jeton/internal/system/dnscache"
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
 	"jeton/internal/text/shell"
@@ -258,7 +260,8 @@ func (p *Program) httpClientFor(cas []byte) *http.Client {
 		transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(cas)
 	}
 	transport.DialContext = p.Machine.Dialer(ConnectTimeout).DialContext
-	transport.DialTLSContext = dialTLS(transport.DialContext, transport.TLSClientConfig)
+	dns := dnscache.New(p.Machine, "", slog.New(slog.DiscardHandler)) // the command's error names the resolver
+	transport.DialTLSContext = dialTLS(dns.DialContext, transport.TLSClientConfig)
 	return &http.Client{
 		Transport:     transport,
 		Timeout:       ClientTimeout,

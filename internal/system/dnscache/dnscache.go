@@ -7,7 +7,6 @@ package dnscache
 import (
 	"context"
 	"log/slog"
-	"net"
 	"net/netip"
 
 	"jeton/internal/system/machine"
@@ -41,26 +40,4 @@ func (c *dnsCache) LookupHost(ctx context.Context, host string) ([]string, error
 		hosts[i] = address.String()
 	}
 	return hosts, nil
-}
-
-// Patient wraps a function that dials through the cache. If that function fails while the lookup is still running,
-// it is called again after the resolver's response. A command that exited instead would never learn a node's new
-// address from a slow resolver.
-func (c *dnsCache) Patient(dial machine.DialFunc) machine.DialFunc {
-	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := dial(ctx, network, address)
-		host, _, _ := net.SplitHostPort(address) // dial reports an invalid address
-		lookup := c.entry(host).running
-		if err == nil || lookup == nil {
-			return conn, err
-		}
-		select {
-		case <-lookup.done:
-			if lookup.err == nil {
-				return dial(ctx, network, address)
-			}
-		case <-ctx.Done():
-		}
-		return nil, err
-	}
 }

@@ -183,15 +183,16 @@ func TestAWorkingAddressIsKeptUntilAnotherAddressWorks(t *testing.T) {
 	})
 }
 
-func TestACommandWaitsForASlowResolverIfItsNodeHasMoved(t *testing.T) {
+func TestANewProcessWaitsOnceForTheResolverIfItsNodeHasMoved(t *testing.T) {
 	tell(t, func(c *caller) {
 		testkit.WriteFile(c.T, c.file, `{"`+nodeName+`":["`+refusingIP+`"]}`)
 		c.restart()
-		c.resolver(slowly(at(newIP)))
+		c.resolver(silence)
+		c.fails("the last known address", dnsTimeout)
 		c.fails("the last known address", dnsPatience)
-		if _, err := c.cache.Patient(c.cache.DialContext)(c.Context(), "tcp", nodeName+":9200"); err != nil {
-			c.Fatal(err)
-		}
+		c.resolver(slowly(at(newIP)))
+		c.restart()
+		c.reaches(newIP, 5*time.Second)
 	})
 }
 
