@@ -14,6 +14,7 @@ type Directory interface {
 	// Locator returns a function for jetonclient.Config.Locate.
 	Locator(log *slog.Logger) func() (jetonclient.Location, error)
 	URLFile() string
+	DNSFile() string
 }
 
 // ServerClient is AnonymousClient for a command that keeps running. Its API follows the CA file or the enrolled
@@ -29,6 +30,7 @@ func (p *Program) ServerClient(f ClientFlags, token jetonclient.Source, allow fu
 			return nil, err
 		}
 	} else {
+		config.DNSFile = f.Enrolled.DNSFile()
 		locate := f.Enrolled.Locator(log)
 		config.Locate = func() (at jetonclient.Location, err error) {
 			if at, err = locate(); err == nil {

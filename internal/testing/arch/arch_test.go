@@ -56,7 +56,7 @@ var rules = []rule{
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/text/wildcard"),
 	{
 		pkg:     "cmd/internal/cli/identity",
-		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/paste", "httpapi/response", "internal/system/localfile", "internal/text/shell", "security/token"},
+		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli", "cmd/internal/cli/paste", "httpapi/response", "internal/system/localfile", "internal/text/shell", "security/token"},
 		foreign: []string{"github.com/spf13"},
 	},
 	commands("guard", "cmd/internal/cli/identity", "cmd/internal/cli/renewal", "internal/system/connlimit", "cmd/internal/forward"),

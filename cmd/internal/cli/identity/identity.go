@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"jeton/cmd/internal/cli"
+	"jeton/internal/system/dnscache"
 	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
@@ -69,6 +70,9 @@ func (f *Flag) Apply(flags *pflag.FlagSet, nodes *cli.ClientFlags) error {
 	nodes.Enrolled = f
 	return flags.Set("token-file", filepath.Join(f.path, tokenFile))
 }
+
+// DNSFile returns the file that keeps the nodes' last known IP addresses.
+func (f *Flag) DNSFile() string { return filepath.Join(f.path, dnscache.FileName) }
 
 // caPath returns the directory's CA file, or "" if there is none or --cacert takes its place.
 func (f *Flag) caPath() string {
