@@ -40,12 +40,14 @@ func serve(t *testing.T) *Server {
 	return s
 }
 
-// Add points a name, such as node0.jeton.test, at a loopback address that no name has had before.
-func (s *Server) Add(name string) {
+// Add points a name, such as node0.jeton.test, at a loopback address that no name has had before, and returns
+// that address.
+func (s *Server) Add(name string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.last = s.last.Next()
 	s.names[name+"."] = s.last
+	return s.last.String()
 }
 
 // Remove deletes a name.

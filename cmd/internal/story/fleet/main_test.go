@@ -1,6 +1,6 @@
 //go:build unix
 
-// Stories of guards and proxies as a fleet. All but that of `make fleet` run in virtual time.
+// Stories of guards and proxies as a fleet. Those without a DNS server run in virtual time.
 package fleet_test
 
 import (

@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -19,15 +20,19 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/testing/dnstest"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
 
 var unattended = flag.Bool("fleet", false, "run the story with real processes")
 
-// farm is three nodes with TLS, and ten services that each have a guard and a caller's proxy. All are processes.
+// farm is three nodes with names and TLS, and services that each have a guard and a caller's proxy. All are
+// processes.
 type farm struct {
 	terminal
+	dns             *dnstest.Server
+	silent          bool // the resolver is silent, so the administrator uses IP addresses
 	dir, caFile     string
 	nodes           []*programtest.Process
 	guards, proxies []*agent
@@ -38,18 +43,21 @@ type farm struct {
 type agent struct {
 	*programtest.Process
 	account, url      string
+	token             string // its name
+	identity          string // the enrolled directory, or "" if the files were copied to the machine
 	caFile, tokenFile string
 	args              []string
 }
 
 func serviceName(i int) string { return fmt.Sprintf("team%d/api", i) }
 
-func newFarm(t *testing.T) *farm {
-	f := &farm{dir: t.TempDir()}
+// newFarm first creates the services whose machines get copied files, and then those whose machines enroll.
+func newFarm(t *testing.T, dns *dnstest.Server, copied, enrolled int) *farm {
+	f := &farm{dns: dns, dir: t.TempDir()}
 	f.caFile = filepath.Join(f.dir, "ca.crt")
 	f.terminal = terminal{t, func() []string { return append(f.addresses(f.caFile), "JETON_PASSWORD="+programtest.Password) }, "elastic"}
 	for i := range 3 {
-		f.nodes = append(f.nodes, programtest.NewProcess(t, fmt.Sprint("node", i)))
+		f.nodes = append(f.nodes, f.newNode(i))
 	}
 	f.startNode(f.nodes[0], "--bootstrap")
 	f.replace(f.caFile, testkit.ReadFile(t, filepath.Join(f.nodes[0].Dir, "data", "ca.crt")))
@@ -64,43 +72,86 @@ func newFarm(t *testing.T) *farm {
 			time.Sleep(200 * time.Millisecond)
 		}
 	})).URL
-	for i := range 10 { // every second service has an outage time
+	for i := range copied + enrolled { // every second service has an outage time
 		service, caller, address := serviceName(i), fmt.Sprintf("team%d/web", i), testkit.FreeAddress(t)
 		f.jeton("account", "create", service)
 		f.jeton("account", "create", caller)
 		f.jeton("service", "create", service, "--url", "http://"+address, "--rule", "web: accounts="+caller, "--outage", []string{"0", "1h"}[i%2])
+		start := f.agent
+		if i >= copied {
+			start = f.enrolled
+		}
 		// A stream ends with the value of the token that has opened it, so only the guards' tokens are short-lived.
-		f.guards = append(f.guards, f.agent(service, "1m", "guard", service, "--listen", address, "--upstream", f.upstream))
-		f.proxies = append(f.proxies, f.agent(caller, "1h", "proxy", service+"=0", "--account", caller))
+		f.guards = append(f.guards, start(service, "1m", "guard", service, "--listen", address, "--upstream", f.upstream))
+		f.proxies = append(f.proxies, start(caller, "1h", "proxy", service+"=0", "--account", caller))
 	}
 	return f
+}
+
+func hostOf(n *programtest.Process) string { return n.Name + ".jeton.test" }
+
+// newNode prepares a node on a new machine, which has a new name and a new address.
+func (f *farm) newNode(i int) *programtest.Process {
+	n := programtest.NewProcess(f.T, fmt.Sprint("node", i))
+	ip := f.dns.Add(hostOf(n))
+	_, port, _ := net.SplitHostPort(n.HTTPAddress)
+	n.HTTPAddress = net.JoinHostPort(ip, port)
+	n.Ports = append(n.Ports, "-E", "network.host="+hostOf(n), "-E", "http.certificate_names="+ip)
+	return n
 }
 
 func (f *farm) addresses(caFile string) []string {
 	var urls []string
 	for _, n := range f.nodes {
-		urls = append(urls, "https://"+n.HTTPAddress)
+		host, port, _ := net.SplitHostPort(n.HTTPAddress)
+		if !f.silent {
+			host = hostOf(n)
+		}
+		urls = append(urls, "https://"+net.JoinHostPort(host, port))
 	}
 	return []string{"JETON_URL=" + strings.Join(urls, ","), "JETON_CACERT=" + caFile}
 }
 
+var nodeSettings = []string{"-E", "xpack.security.http.ssl.enabled=true", "-E", "xpack.security.authc.token.timeout=30s"}
+
 func (f *farm) startNode(n *programtest.Process, flags ...string) {
-	n.Start(append(flags, "-E", "xpack.security.http.ssl.enabled=true", "-E", "xpack.security.authc.token.timeout=30s")...)
+	n.Start(append(flags, nodeSettings...)...)
 	n.Ready()
 }
 
 func (f *farm) joinToken() string { return strings.TrimSpace(f.run("node", "join-token").Stdout) }
 
-func (f *farm) awaitGreen() { f.jeton("health", "--wait-for-status", "green", "--wait-for-nodes", "3") }
+func (f *farm) awaitGreen() {
+	f.jeton("health", "--wait-for-status", "green", "--wait-for-nodes", fmt.Sprint(len(f.nodes)))
+}
 
-// agent starts a process with a new renewable token.
+func (f *farm) newAgent(account, command string) *agent {
+	name := fmt.Sprint("t", tokens.Add(1))
+	return &agent{Process: programtest.NewProcess(f.T, command+"-"+name), account: account, token: name}
+}
+
+// enrolled starts a process on a newly enrolled machine.
+func (f *farm) enrolled(account, lifetime string, args ...string) *agent {
+	f.Helper()
+	a := f.newAgent(account, args[0])
+	a.identity = filepath.Join(a.Dir, "identity")
+	a.args = append(args, "--identity", a.identity)
+	enroll := programtest.Command(f.T, "enroll", a.identity)
+	enroll.Stdin = strings.NewReader(f.run("token", "create", account, a.token, "--enroll", "--expires", lifetime).Stdout)
+	if o := programtest.Finish(f.T, enroll); o.Code != 0 {
+		f.Fatalf("jeton enroll: %+v", o)
+	}
+	f.launch(a)
+	return a
+}
+
+// agent starts a process with a new renewable token, fixed addresses and a copy of the CA.
 func (f *farm) agent(account, lifetime string, args ...string) *agent {
 	f.Helper()
-	name := fmt.Sprint("t", tokens.Add(1))
-	a := &agent{Process: programtest.NewProcess(f.T, args[0]+"-"+name), account: account}
-	a.caFile, a.tokenFile = filepath.Join(a.Dir, "ca.crt"), filepath.Join(a.Dir, name)
+	a := f.newAgent(account, args[0])
+	a.caFile, a.tokenFile = filepath.Join(a.Dir, "ca.crt"), filepath.Join(a.Dir, a.token)
 	a.args = append(args, "--token-file", a.tokenFile)
-	f.jeton("token", "create", account, name, "--renewable", "--expires", lifetime, "--output-file", a.tokenFile)
+	f.jeton("token", "create", account, a.token, "--renewable", "--expires", lifetime, "--output-file", a.tokenFile)
 	f.replace(a.caFile, testkit.ReadFile(f.T, f.caFile))
 	f.launch(a)
 	return a
@@ -109,17 +160,19 @@ func (f *farm) agent(account, lifetime string, args ...string) *agent {
 func (f *farm) launch(a *agent, environ ...string) {
 	f.Helper()
 	cmd := programtest.Command(f.T, a.args...)
-	cmd.Env = slices.Concat(cmd.Env, f.addresses(a.caFile), environ)
+	if a.identity == "" {
+		cmd.Env = slices.Concat(cmd.Env, f.addresses(a.caFile), environ)
+	}
 	a.Run(cmd)
 	a.url = a.Ready()
 }
 
-// distribute gives the administrator and all agents but one the cluster's certificates.
+// distribute gives the administrator and all agents but one the cluster's certificates. Enrolled agents fetch them.
 func (f *farm) distribute(except *agent) {
 	certificates := f.run("node", "ca").Stdout
 	f.replace(f.caFile, certificates)
 	for _, a := range slices.Concat(f.guards, f.proxies) {
-		if a != except {
+		if a != except && a.identity == "" {
 			f.replace(a.caFile, certificates)
 		}
 	}
@@ -192,7 +245,7 @@ func (f *farm) keepCalling() (stop func()) {
 	stop = sync.OnceFunc(func() {
 		cancel()
 		callers.Wait()
-		f.Logf("%d calls, and %d lines in 10 streams", calls.Load(), lines.Load())
+		f.Logf("%d calls, and %d lines in %d streams", calls.Load(), lines.Load(), len(f.proxies))
 	})
 	f.Cleanup(stop)
 	return stop
@@ -209,20 +262,19 @@ func TestTenServicesRunUnattendedAndTheStatusNamesWhatBreaks(t *testing.T) {
 	if !*unattended {
 		t.Skip("make fleet runs it")
 	}
-	f := newFarm(t)
+	dnstest.Run(t, func(dns *dnstest.Server) { newFarm(t, dns, 5, 5).runUnattended() })
+}
+
+func (f *farm) runUnattended() {
 	stop := f.keepCalling()
 
 	f.rotateCA()
-	for _, n := range f.nodes {
-		n.Terminate()
-		f.startNode(n)
-		f.awaitGreen()
-	}
+	f.restartNodes()
 	lost := f.nodes[2]
 	lost.Kill()
 	f.jeton("node", "remove", lost.Name)
 	if err := os.RemoveAll(filepath.Join(lost.Dir, "data")); err != nil {
-		t.Fatal(err)
+		f.Fatal(err)
 	}
 	f.startNode(lost, "--join", f.joinToken())
 	f.awaitGreen()
@@ -231,7 +283,7 @@ func TestTenServicesRunUnattendedAndTheStatusNamesWhatBreaks(t *testing.T) {
 	stop()
 	for _, a := range slices.Concat(f.guards, f.proxies) {
 		if a.HasEnded() {
-			t.Fatalf("%s has ended", a.Name)
+			f.Fatalf("%s has ended", a.Name)
 		}
 	}
 	f.wantQuiet()
@@ -239,8 +291,57 @@ func TestTenServicesRunUnattendedAndTheStatusNamesWhatBreaks(t *testing.T) {
 	f.breakInSixWays()
 	f.await("a quiet status", func() bool { return len(f.attention()) == 0 })
 	for _, proxy := range f.proxies {
-		f.await(proxy.account+" to pass", func() bool { return passes(t.Context(), proxy, "/", discard) == nil })
+		f.await(proxy.account+" to pass", func() bool { return passes(f.Context(), proxy, "/", discard) == nil })
 	}
+
+	// Only enrolled machines follow the nodes.
+	for _, a := range slices.Concat(f.proxies[:5], f.guards[:5]) {
+		a.Terminate()
+	}
+	f.guards, f.proxies = f.guards[5:], f.proxies[5:]
+	stop = f.keepCalling()
+	f.replaceAllNodes()
+	stop()
+}
+
+func (f *farm) restartNodes() {
+	for _, n := range f.nodes {
+		n.Terminate()
+		f.startNode(n)
+		f.awaitGreen()
+	}
+}
+
+// replaceAllNodes adds a node and removes a node, three times. The resolver is silent for the last removal, and for a
+// rolling restart that makes every process connect again.
+func (f *farm) replaceAllNodes() {
+	for i, old := range f.nodes {
+		token, added := f.joinToken(), f.newNode(3+i)
+		f.startNode(added, "--join", token)
+		f.nodes = append(f.nodes, added)
+		f.awaitGreen()
+		f.nodes = f.nodes[1:]
+		if i == 2 {
+			for _, a := range slices.Concat(f.guards, f.proxies) {
+				f.awaitNodesIn(filepath.Join(a.identity, "url"))
+			}
+			f.silenceResolver()
+		}
+		f.Log(f.jeton("node", "remove", old.Name))
+		f.await(old.Name+" to exit", old.HasEnded)
+		f.dns.Remove(hostOf(old))
+		f.awaitGreen()
+	}
+	f.restartNodes()
+	f.revokeAt(f.nodes...)
+	f.dns.Resume()
+	f.silent = false
+	for _, a := range slices.Concat(f.guards, f.proxies) {
+		f.await(a.Name+" to drop the removed nodes", func() bool {
+			return strings.Count(testkit.ReadFile(f.T, filepath.Join(a.identity, "url")), "https://") == len(f.nodes)
+		})
+	}
+	f.wantQuiet()
 }
 
 // breakInSixWays follows each remedy that the status gives.
@@ -269,10 +370,10 @@ func (f *farm) breakInSixWays() {
 	f.launch(stuck, "JETON_TOKEN="+strings.TrimSpace(testkit.ReadFile(f.T, stuck.tokenFile)))
 	// A proxy does not get the next CA.
 	f.jeton("ca", "rotate", "--prepare")
-	f.distribute(f.proxies[5])
+	f.distribute(f.proxies[3])
 
-	f.named("lack the next CA", "the proxy of team5/web")
-	f.replace(f.proxies[5].caFile, f.run(f.remedy("lack the next CA")...).Stdout)
+	f.named("lack the next CA", "the proxy of team3/web")
+	f.replace(f.proxies[3].caFile, f.run(f.remedy("lack the next CA")...).Stdout)
 
 	f.named("the guard of team4/api", "cannot renew its token", "its log says what to do")
 	stuck.WaitLogged("give --token-file")
