@@ -32,7 +32,7 @@
 //   - Records of any kind, with dry runs: change.go, store.go, store_*.go, rehearsal.go, cutoff.go,
 //     config.go.
 //   - Users and roles: users.go, passwords.go, roles.go, roleuse.go, privileges.go, namesearch.go.
-//   - Service accounts and their tokens: tokens.go, accounts.go, tokenlife.go, renewal.go,
+//   - Service accounts and their tokens: tokens.go, accounts.go, tokenlife.go, renewal.go, addresses.go,
 //     enrollment.go, tokensearch.go, oldvalues.go, expiredtokens.go, import.go.
 //   - OAuth tokens and the console's sessions: oauth.go, oauthstandard.go, oauthrefresh.go,
 //     oauthinvalidate.go, owners.go, session.go.
