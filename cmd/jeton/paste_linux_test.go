@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"io"
 	"strings"
 	"testing"
 
@@ -21,6 +22,7 @@ func converse(t *testing.T, line string, dialog ...string) {
 		}
 	}
 	var screen testkit.Log
+	go func() { _, _ = io.Copy(&screen, keyboard) }() // what the terminal echoes
 	ended, env := make(chan int, 1), []string{"HOME=" + t.TempDir()}
 	go func() { ended <- commandtest.Run(t, strings.Fields(line), terminal, &screen, &screen, env) }()
 	for i, text := range dialog {
@@ -64,9 +66,9 @@ func TestNothingThatIsPastedAtAPromptReachesTheShell(t *testing.T) {
 	t.Run("a password", func(t *testing.T) {
 		converse(t, "jeton whoami --user elastic --url "+url, "password of", "\r"+nodetest.Password+"\r"+signature, "superuser")
 	})
-	t.Run("a new password", func(t *testing.T) {
+	t.Run("answers that are typed ahead", func(t *testing.T) {
 		converse(t, "jeton user create kim --role viewer --user elastic --url "+url,
-			"password of elastic", nodetest.Password+"\r", "kim", strings.Repeat("kims-password\r", 3), "created")
+			"password of elastic", nodetest.Password+"\r"+strings.Repeat("kims-password\r", 2), "created")
 	})
 	t.Run("a sign-in code", func(t *testing.T) {
 		converse(t, "jeton login --no-browser --url "+url, "Paste the code", "\rwrong\r"+signature, "cannot sign in")

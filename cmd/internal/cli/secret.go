@@ -152,7 +152,7 @@ var ErrMismatch = errors.New("the two passwords differ; nothing was changed")
 // holds the password: one line, or the same line twice, as scripts write for a tool that
 // asks twice.
 func (p *Program) AskNewPassword(prompt, promptAgain string) (string, error) {
-	password, terminal, err := p.askLine(prompt) // a password manager may type both lines at once
+	password, terminal, err := p.ask(prompt)
 	if err != nil {
 		return "", err
 	}
@@ -193,13 +193,14 @@ func (p *Program) AskSecret(prompt string) (string, error) {
 	return localfile.Text(answer), err
 }
 
-// ask returns the first line of a paste that is not empty, and keeps the other lines from the shell.
+// ask is askLine, but reads a paste that begins with an empty line to its end, so that the secret does not reach the
+// shell. After any other line, it leaves what is typed ahead for the next prompt.
 func (p *Program) ask(prompt string) (answer string, ok bool, err error) {
-	if answer, ok, err = p.askLine(prompt); !ok || err != nil {
-		return "", ok, err
+	if answer, ok, err = p.askLine(prompt); !ok || err != nil || answer != "" {
+		return answer, ok, err
 	}
 	rest, err := paste.Rest(p.Stdin.(*os.File))
-	if lines := strings.FieldsFunc(rest, func(r rune) bool { return r == '\r' || r == '\n' }); answer == "" && len(lines) > 0 {
+	if lines := strings.FieldsFunc(rest, func(r rune) bool { return r == '\r' || r == '\n' }); len(lines) > 0 {
 		answer = localfile.Text(lines[0])
 	}
 	return answer, true, err
