@@ -164,7 +164,7 @@ func (g *Guard) useSession(ctx context.Context, s *session, picker *nodePicker, 
 	if errors.Is(err, context.Canceled) && ctx.Err() == nil {
 		err = errMoved
 	}
-	leaving := ctx.Err() != nil || errors.Is(err, errMoved)
+	leaving := ctx.Err() != nil || errors.Is(err, errMoved) || errors.Is(err, errUnlisted)
 	end.graceful = err == nil || leaving
 	end.abandon = end.abandon || leaving || refusesGuard(err)
 	g.handle(func(now instant) effects { return g.state.ended(end, now) })

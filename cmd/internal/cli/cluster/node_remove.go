@@ -13,7 +13,7 @@ import (
 )
 
 const beforeRemoval = `The command first names the guards and proxies that would have no member's address
-left. A terminal is then asked, and a script gets only the warning.`
+left. In a terminal, it then asks for confirmation. A script gets only the warning.`
 
 const yesUsage = "do not ask before a removal that may leave guards or proxies without an address"
 

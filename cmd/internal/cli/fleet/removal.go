@@ -40,7 +40,7 @@ func ConfirmRemoval(ctx context.Context, p *cli.Program, c *cli.Client, name str
 		fmt.Fprintln(p.Stderr)
 	}
 	if unknown > 0 {
-		p.Notef("Guards and proxies that use a load balancer, other names for the nodes or an earlier release were not checked. There are %d.", unknown)
+		p.Notef("The command cannot check %d of the guards and proxies, because of a load balancer, other names for the nodes, or an earlier release.", unknown)
 	}
 	reasons := gapsWithout(list, leaving.Name)
 	for _, reason := range reasons {

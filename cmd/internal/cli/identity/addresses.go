@@ -3,7 +3,6 @@ package identity
 import (
 	"context"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"path/filepath"
@@ -18,29 +17,10 @@ import (
 	"jeton/security/token"
 )
 
-// record is the content of the recordFile.
-type record struct {
-	UUID string `json:"cluster_uuid"`
-	// Members has the URLs that members have published. Only these are ever dropped from the urlFile.
-	Members []string `json:"members,omitempty"`
-}
-
-// parseRecord returns the zero record for a file that is absent or damaged, which the next update replaces.
-func parseRecord(text string) (r record) {
-	if json.Unmarshal([]byte(localfile.Text(text)), &r) != nil {
-		return record{}
-	}
-	return r
-}
-
-func (r record) encode() string {
-	data, _ := json.Marshal(r) // strings cannot fail
-	return string(data) + "\n"
-}
-
 // UpdateAddresses adds the addresses of new members to the directory, drops those of removed members, and reports
-// whether it did. Without TLS it does nothing, because anybody on the network could then name an address.
-func (f *Flag) UpdateAddresses(ctx context.Context, p *cli.Program, c *client.Client) (replaced bool, err error) {
+// whether it did. Without TLS it does nothing, because anybody on the network could then name an address. Its error
+// is about the directory, and warn gets the problems with the nodes.
+func (f *Flag) UpdateAddresses(ctx context.Context, p *cli.Program, c *client.Client, warn func(string)) (replaced bool, err error) {
 	if f.dir == "" || !strings.HasPrefix(c.URL(), "https:") {
 		return false, nil
 	}
@@ -61,23 +41,36 @@ func (f *Flag) UpdateAddresses(ctx context.Context, p *cli.Program, c *client.Cl
 	if err != nil {
 		return false, err
 	}
+	recorded, cas := parseRecord(before.record), before.trusted()
 	cluster, verifier, err := fetchMembers(ctx, c, value)
-	if verifier == nil {
-		return false, err
-	}
-	cas := before.trusted()
-	if f.fixedCA {
+	switch {
+	case errors.Is(err, client.ErrUnauthenticated) && recorded.UUID != "":
+		// A different cluster may have taken a removed member's address, and would refuse the token for good.
+		foreign := among(among(listed, recorded.Members), []string{c.URL()})
+		if len(foreign) == 0 || len(statingUUID(ctx, p, foreign, cas, recorded.UUID)) > 0 || len(statingUUID(ctx, p, without(listed, foreign), cas, recorded.UUID)) == 0 {
+			return false, nil
+		}
+		return f.store(before, recorded, nil, foreign)
+	case err != nil && !errors.Is(err, client.ErrUnauthenticated) && !errors.Is(err, client.ErrUnavailable):
+		warn("cannot learn the nodes' addresses: " + err.Error())
+		return false, nil
+	case verifier == nil, f.fixedURL != "" && cluster.UUID != recorded.UUID: // --url may name a restored copy of the cluster
+		return false, nil
+	case f.fixedCA:
 		cas = trust{others: []*x509.Certificate{verifier}}.encode()
 	}
-	previous := without(parseRecord(before.record).Members, cluster.Members)
-	removed := without(listed, without(listed, previous))
+
 	added := statingUUID(ctx, p, without(cluster.Members, listed), cas, cluster.UUID)
+	for _, u := range without(cluster.Members, slices.Concat(listed, added, recorded.Members)) {
+		warn("the member at " + u + " is not added to " + f.URLFile() + " yet; check that this machine reaches it, and that its certificate has that address")
+	}
+	removed := without(among(listed, recorded.Members), cluster.Members)
 	// The record names a removed member until its address is gone from the urlFile, so a crash loses nothing.
-	cluster.Members = append(cluster.Members, removed...)
+	recorded.UUID, recorded.Members = cluster.UUID, slices.Concat(cluster.Members, removed)
 	if len(removed) > 0 && len(added) == 0 && len(statingUUID(ctx, p, without(listed, removed), cas, cluster.UUID)) == 0 {
 		removed = nil
 	}
-	return f.store(before, cluster, added, removed)
+	return f.store(before, recorded, added, removed)
 }
 
 // store writes the record and the changes of the urlFile, and reports whether the urlFile has changed.
@@ -96,6 +89,9 @@ func (f *Flag) store(before snapshot, r record, added, removed []string) (replac
 	})
 	return moved && written, err
 }
+
+// among returns the URLs that are also among the others.
+func among(urls, others []string) []string { return without(urls, without(urls, others)) }
 
 // without returns the URLs that are not among the others.
 func without(urls, others []string) []string {

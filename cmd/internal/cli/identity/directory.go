@@ -20,7 +20,8 @@ import (
 // cluster would take that for a second machine.
 const attemptPrefix = ".enrollment-"
 
-// nextURLFile is the name of the urlFile while the other files are replaced. So that file keeps its access rights.
+// nextURLFile is the name of the urlFile while the other files are replaced. Unlike a removal, a rename keeps
+// the access rights of the urlFile. The packaged units know this name too.
 const nextURLFile = ".url.next"
 
 // A directory is one that is being enrolled.
@@ -153,26 +154,31 @@ func (d *directory) attempts() (names []string) {
 }
 
 // finish writes the files, once the cluster has accepted the value. Existing ones keep their access rights.
-func (d *directory) finish(urls []string, cas trust, cluster record) error {
+func (d *directory) finish(urls []string, cas trust, cluster record, sameCluster bool) error {
 	unlock, _, err := localfile.LockForEdit(d.file(tokenFile)) // a running guard may be renewing the previous value
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	// Without the urlFile, no process sends a token. So neither token reaches the addresses of the other.
-	if err := d.rename(urlFile, nextURLFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+	// The previous token may reach the new addresses only if the cluster is the same. Otherwise the urlFile is absent
+	// until the end, and no process sends a token meanwhile.
+	addresses := urlFile
+	if cluster.FirstUUID = readRecord(d.path).FirstUUID; !sameCluster {
+		addresses, cluster.FirstUUID = nextURLFile, cluster.UUID
+		if err := d.rename(urlFile, nextURLFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 	}
-	for _, f := range [][2]string{{caFile, string(cas.encode())}, {tokenFile, d.value.Encode() + "\n"}, {nextURLFile, strings.Join(urls, ",") + "\n"}} {
+	// The token comes last, so that it never reaches the previous addresses.
+	for _, f := range [][2]string{{caFile, string(cas.encode())}, {addresses, strings.Join(urls, ",") + "\n"}, {recordFile, cluster.encode()}, {tokenFile, d.value.Encode() + "\n"}} {
 		if err := d.replace(f[0], f[1]); err != nil {
 			return err
 		}
 	}
-	if err := localfile.WriteLike(d.file(recordFile), d.file(nextURLFile), []byte(cluster.encode())); err != nil {
-		return err
-	}
-	if err := d.rename(nextURLFile, urlFile); err != nil {
-		return err
+	if !sameCluster {
+		if err := d.rename(nextURLFile, urlFile); err != nil {
+			return err
+		}
 	}
 	for _, name := range d.attempts() {
 		if name != d.attempt {

@@ -45,8 +45,8 @@ The string comes from 'jeton token create --enroll' or 'jeton token rotate --enr
 one directory. Repeating the command with the same string and directory is safe, also after a crash.
 
 The command refuses a different cluster's string for a directory that works, unless it gets
---replace. Running guards and proxies then follow. First stop those of release 0.6.0 and those with
-their own --url, which would send the new token to the previous cluster.
+--replace. Running guards and proxies then follow. First stop those of release 0.6.0, which would
+send the new token to the previous cluster.
 
 Run the command as the user who will use the directory, or as root if that user owns it already.
 It ignores JETON_URL and JETON_CACERT.`,
@@ -107,7 +107,8 @@ func enroll(ctx context.Context, p *cli.Program, o options) (result, error) {
 	if err != nil {
 		return r, explained(c, err)
 	}
-	if err := dir.checkCluster(ctx, p, cluster.ClusterUUID, cas); err != nil {
+	same, err := dir.checkCluster(ctx, p, cluster.ClusterUUID, cas)
+	if err != nil {
 		return r, cannotUse(err)
 	}
 	if err := dir.beginAttempt(); err != nil {
@@ -122,7 +123,7 @@ func enroll(ctx context.Context, p *cli.Program, o options) (result, error) {
 		return r, explained(c, err)
 	}
 	stated, _, _ := fetchMembers(ctx, c.API, dir.value) // otherwise the first update records the members
-	if err := dir.finish(usableURLs(ctx, p, c), cas, record{cluster.ClusterUUID, stated.Members}); err != nil {
+	if err := dir.finish(usableURLs(ctx, p, c), cas, record{UUID: cluster.ClusterUUID, Members: stated.Members}, same); err != nil {
 		return r, fmt.Errorf("cannot write %s: %w; correct that, and run the command again with the same string", o.dir, err)
 	}
 	r.Enrolled, r.Expiration = true, status.Expiration

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"jeton/client"
@@ -18,6 +19,8 @@ const (
 	// checkEvery is below the client's idle timeout, so a check costs the node no TLS handshake.
 	checkEvery   = time.Minute
 	checkTimeout = 8 * time.Second
+	// linger is how long a finished job waits for the addresses, some of which a firewall may hide.
+	linger = time.Second
 )
 
 var errCannotReplace = errors.New("cannot be replaced, so this machine will fail after the CA or the nodes are replaced")
@@ -31,7 +34,8 @@ func takeSnapshot(dir string) (s snapshot, err error) {
 		err = errors.Join(err, failure)
 		return string(data)
 	}
-	s = snapshot{dir, read(urlFile), read(caFile), read(recordFile)}
+	recorded, _ := localfile.Read(filepath.Join(dir, recordFile)) // the directory works without it
+	s = snapshot{dir, read(urlFile), read(caFile), string(recorded)}
 	return s, err
 }
 
@@ -78,23 +82,32 @@ func (f *Flag) Follow(ctx context.Context, p *cli.Program, c *client.Client, log
 		return func() {}
 	}
 	failing := false
-	update := func(ctx context.Context) {
-		_, err := f.UpdateCA(ctx, c) // the client logs a change, and the logins show an outage
-		if !errors.Is(err, client.ErrUnavailable) {
-			_, failure := f.UpdateAddresses(ctx, p, c)
-			err = errors.Join(err, failure)
+	update := func(forCA, forAddresses context.Context) {
+		var warnings []string
+		_, err := f.UpdateCA(forCA, c)             // the client logs a change
+		if errors.Is(err, client.ErrUnavailable) { // the logins show an outage
+			return
+		} else if errors.Is(err, errCannotReplace) {
+			warnings = append(warnings, err.Error())
 		}
-		if errors.Is(err, errCannotReplace) && !failing {
-			log.Warn("cannot store the cluster's CA or addresses", "error", err)
+		if _, err := f.UpdateAddresses(forAddresses, p, c, func(warning string) { warnings = append(warnings, warning) }); err != nil {
+			warnings = append(warnings, err.Error())
 		}
-		failing = errors.Is(err, errCannotReplace)
+		if warnings != nil && !failing && forAddresses.Err() == nil {
+			log.Warn("cannot follow the cluster's CA or nodes", "error", strings.Join(warnings, "; "))
+		}
+		failing = warnings != nil
 	}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		update(context.WithoutCancel(ctx))
+		lingering, cancel := context.WithCancel(context.WithoutCancel(ctx))
+		defer cancel()
+		stop := context.AfterFunc(ctx, func() { time.AfterFunc(linger, cancel) })
+		update(context.WithoutCancel(ctx), lingering)
+		stop()
 		for cli.Pause(ctx, checkEvery-rand.N(checkEvery/4)) { // machines that started together drift apart
-			update(ctx)
+			update(ctx, ctx)
 		}
 	}()
 	return func() { <-done }

@@ -1,16 +1,13 @@
 package identity
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
 )
@@ -19,25 +16,6 @@ var errNotEnrolled = errors.New("is not enrolled")
 
 // URLFile returns the path of the directory's addresses, for messages.
 func (f *Flag) URLFile() string { return filepath.Join(f.dir, urlFile) }
-
-// Locator implements cli.Directory. An unusable urlFile leaves the previous addresses in use. An absent urlFile does
-// not, because `jeton enroll` removes that file while it replaces the token.
-func (f *Flag) Locator(log *slog.Logger) func() (client.Location, error) {
-	last, unusable := "", false
-	return func() (client.Location, error) {
-		urls, err := f.readURLs()
-		switch {
-		case errors.Is(err, errNotEnrolled), err != nil && last == "":
-			return client.Location{}, err
-		case err != nil && !unusable:
-			log.Warn("cannot use the file with the nodes' addresses, so the previous addresses stay in use", "error", err)
-		case err == nil && last != "" && urls != last && f.fixedURL == "":
-			log.Info("loaded the nodes' changed addresses", "file", f.URLFile(), "url", urls)
-		}
-		last, unusable = cmp.Or(urls, last), err != nil
-		return client.Location{URL: cmp.Or(f.fixedURL, last), CAFile: f.caPath()}, nil
-	}
-}
 
 // readURLs returns the directory's addresses, separated by commas.
 func (f *Flag) readURLs() (string, error) {

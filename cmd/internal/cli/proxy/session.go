@@ -124,14 +124,14 @@ func (s *tokenSource) current() loginState {
 	return s.loginState
 }
 
-// whyRefused returns the error of the last login if that explains a 401, and otherwise nil. An outage explains it only
-// once the token has expired, because a service without a guard does not mark its own 401.
+// whyRefused returns the error of the last login if that explains a 401, and otherwise nil. A service without a guard
+// does not mark its own 401, so the credential must be refused, or the access token must have expired.
 func (s *tokenSource) whyRefused() error {
 	st := s.current()
-	if isOutage(st.err) && s.now().Before(st.latest.Expires) {
-		return nil
+	if errors.Is(st.err, client.ErrUnauthenticated) || errors.Is(st.err, cli.ErrNeedsSignIn) || !s.now().Before(st.latest.Expires) {
+		return st.err
 	}
-	return st.err
+	return nil
 }
 
 // recheck logs in ahead of time, which replaces the token if the service's url has changed. Unlike an urgent poll,

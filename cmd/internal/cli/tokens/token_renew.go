@@ -2,6 +2,7 @@ package tokens
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -56,14 +57,11 @@ With --identity, the command also updates the directory when the cluster's CA or
 		if replacedCA {
 			p.Notef("stored the cluster's changed CA")
 		}
-		result, err := renewal.Renew(cmd.Context(), c.API, *path)
 		var addressErr error
-		if err == nil {
-			var moved bool
-			if moved, addressErr = dir.UpdateAddresses(cmd.Context(), p, c.API); moved {
-				p.Notef("stored the nodes' changed addresses")
-			}
+		if !errors.Is(caErr, jetonclient.ErrUnavailable) {
+			addressErr = updateAddresses(cmd.Context(), p, &dir, c)
 		}
+		result, err := renewal.Renew(cmd.Context(), c.API, *path)
 		switch {
 		case errors.Is(err, jetonclient.ErrUnauthenticated) && dir.Repair() != "":
 			return fmt.Errorf("the cluster refuses this machine's token; %s", dir.Repair())
@@ -84,9 +82,17 @@ With --identity, the command also updates the directory when the cluster's CA or
 		if result.Repeated {
 			text = fmt.Sprintf("repeated the renewal of %s, which the cluster had forgotten; it expires %s\n", result.Token, cli.Minute(result.Expiration))
 		}
-		return cmp.Or(p.Print(output, result, cli.Text(text)), c.Explained(caErr), c.Explained(addressErr))
+		return cmp.Or(p.Print(output, result, cli.Text(text)), c.Explained(caErr), addressErr)
 	}
 	return cmd
+}
+
+func updateAddresses(ctx context.Context, p *cli.Program, dir *identity.Flag, c *cli.Client) error {
+	replaced, err := dir.UpdateAddresses(ctx, p, c.API, func(warning string) { p.Notef("warning: %s", cli.Visible(warning)) })
+	if replaced {
+		p.Notef("stored the nodes' changed addresses")
+	}
+	return err
 }
 
 // renewalClient follows an enrolled directory, which a different process may enroll again at any moment.

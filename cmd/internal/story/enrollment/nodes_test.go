@@ -121,7 +121,7 @@ func TestAMachineKeepsWhatAPersonHasAddedToItsAddresses(t *testing.T) {
 	})
 }
 
-func TestAMachineAddsNoAddressAtWhichADifferentClusterAnswers(t *testing.T) {
+func TestAMachineUsesNoAddressAtWhichADifferentClusterAnswers(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		files := testkit.CompanyCertificate(t, "127.0.0.1")
@@ -147,18 +147,26 @@ func TestAMachineAddsNoAddressAtWhichADifferentClusterAnswers(t *testing.T) {
 		var requests testkit.Log
 		other := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprintf(&requests, "%s %q\n", r.URL, r.Header.Get("Authorization"))
-			_, _ = io.WriteString(w, `{"cluster_uuid":"staging","available":true}`)
+			if r.Header["Authorization"] != nil {
+				w.WriteHeader(http.StatusUnauthorized)
+			}
+			_, _ = io.WriteString(w, `{"cluster_uuid":"staging","certificate":"of staging"}`)
 		})}
 		defer other.Close()
 		go func() {
 			_ = other.Serve(tls.NewListener(listener, &tls.Config{Certificates: []tls.Certificate{certificate}}))
 		}()
 
-		s.machine("").run("jeton token renew --identity " + dir)
+		s.machine("").run("jeton token renew --identity "+dir, address+" is not added")
 		s.wantURLs(dir, c.Nodes[0].URL(), c.Nodes[1].URL())
 		if requests.String() != "/_jeton/login/info \"\"\n" {
 			t.Errorf("the other server has received:\n%s", &requests)
 		}
+
+		// The machine had learned the address before the other cluster took it.
+		testkit.WriteFile(t, dir+"/url", "https://"+address+","+c.Nodes[0].URL())
+		s.machine("").run("jeton token renew --identity "+dir, "is not due")
+		s.wantURLs(dir, c.Nodes[0].URL())
 	})
 }
 
@@ -190,14 +198,29 @@ func TestWithoutTLSOnlyEnrollingAgainRepairsRunningProcesses(t *testing.T) {
 	})
 }
 
-func TestAnUnusableFileLeavesTheAddressesOfARunningProcess(t *testing.T) {
+func TestAnUnusableFileDoesNotBreakARunningProcess(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		s.ann.run(createService)
 		guard, proxy := s.enroll("shop/orders/a --expires 10m"), s.enroll("shop/web/a --expires 10m")
 		call, _ := s.serve(guard, proxy)
-		testkit.WriteFile(s.T, guard+"/url", "")
+		if err := os.Remove(guard + "/ca.crt"); err != nil {
+			s.Fatal(err)
+		}
 		testkit.WriteFile(s.T, proxy+"/url", "node0:9200")
 		time.Sleep(25 * time.Minute)
 		call()
+	})
+}
+
+func TestAMachineKeepsAPreviousAddressUntilAnotherAddressWorks(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		n, dir := s.cluster.Nodes[0], s.enroll("shop/web/a")
+		previous := n.URL()
+		n.Stop()
+		n.KeepAddress()
+		n.Begin("http.publish_port=1").Wait()
+		time.Sleep(time.Minute)
+		s.machine("").run("jeton token renew --identity "+dir, ":1 is not added")
+		s.wantURLs(dir, previous)
 	})
 }

@@ -3,12 +3,15 @@
 package enrollment_test
 
 import (
+	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"jeton/cmd/internal/commandtest"
 )
 
 func TestOnlyReplaceMovesRunningProcessesToADifferentCluster(t *testing.T) {
@@ -18,10 +21,12 @@ func TestOnlyReplaceMovesRunningProcessesToADifferentCluster(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				staging, production := start[0](t), start[1](t)
-				staging.ann.run(createService)
+				staging.admin.run(createService + " --outage 1h")
 				production.ann.run(createService)
 				dirs := map[string]string{"shop/orders/a": staging.enroll("shop/orders/a"), "shop/web/a": staging.enroll("shop/web/a")}
 				call, _ := staging.serve(dirs["shop/orders/a"], dirs["shop/web/a"])
+				fixed := commandtest.Start(t, nil, "proxy", "shop/orders=0", "--to", "shop/orders=http://127.0.0.1:1", "--identity", dirs["shop/web/a"], "--url", staging.cluster.Nodes[0].URL())
+				fixed.Ready()
 				for token, dir := range dirs {
 					m := production.machine(production.ann.run("jeton token create --enroll " + token).stdout)
 					m.exits(1, "jeton enroll "+dir, "a working identity of a different cluster", "--replace")
@@ -36,6 +41,12 @@ func TestOnlyReplaceMovesRunningProcessesToADifferentCluster(t *testing.T) {
 						t.Errorf("a cluster has received a token of the other:\n%s", audit)
 					}
 				}
+				heard := strings.HasPrefix(staging.cluster.Nodes[0].URL(), "http:") // the guard no longer trusts the previous CA
+				if said := staging.admin.run("jeton token revoke shop/web/a"); heard && strings.Contains(said.stderr, "may admit") {
+					t.Errorf("the guard has kept its outage time in the previous cluster:\n%s", said)
+				}
+				staging.wantStatus(http.StatusUnauthorized, staging.file(dirs["shop/web/a"], "token"))
+				staging.admin.run("jeton audit -o json", "authentication_failed") // so the search above would have found such a token
 			})
 		})
 	}
@@ -76,5 +87,35 @@ func TestARecoveryLocksNoMachineOut(t *testing.T) {
 		time.Sleep(25 * time.Minute)
 		call()
 		s.machine(s.ann.run("jeton token rotate shop/web/asleep --enroll").stdout).run("jeton enroll " + asleep)
+	})
+}
+
+func TestAnInterruptedReplacementSendsNoTokenUntilItIsRepeated(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		staging, production := plainSite(t), plainSite(t)
+		dir := staging.enroll("shop/web/a")
+		obstacle := dir + "/cluster.json"
+		if err := errors.Join(os.Remove(obstacle), os.Mkdir(obstacle, 0o700)); err != nil {
+			t.Fatal(err)
+		}
+		m := production.machine(production.ann.run("jeton token create shop/web/a --enroll").stdout)
+		m.exits(1, "jeton enroll --replace "+dir, "again with the same string")
+		m.exits(1, "jeton token renew --identity "+dir, "was interrupted")
+		if err := os.Remove(obstacle); err != nil {
+			t.Fatal(err)
+		}
+		m.run("jeton enroll --replace " + dir)
+		production.wantStatus(http.StatusOK, production.file(dir, "token"))
+	})
+}
+
+func TestACommandAtARestoredCopyDoesNotMoveTheDirectory(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		production, drill := loneSite(t), loneSite(t)
+		dir, backup := production.enroll("shop/web/a"), filepath.Join(t.TempDir(), "backup")
+		production.admin.run("jeton backup save " + backup)
+		drill.admin.run("jeton backup restore " + backup)
+		drill.machine("").run("jeton token renew --identity " + dir + " --url " + drill.cluster.Nodes[0].URL() + " --cacert " + drill.caFile)
+		production.wantURLs(dir, production.cluster.Nodes[0].URL())
 	})
 }
