@@ -18,7 +18,7 @@ func (n *Node) levelWarning() string {
 	case limit == 0 || limit == supported:
 		return ""
 	case limit > supported:
-		return fmt.Sprintf("node.max_feature_level of %s is %d and holds nothing, because its release supports only level %d; set it to %d or remove it", n.Name(), limit, supported, current)
+		return fmt.Sprintf("node.max_feature_level of %s is %d and has no effect, because its release supports only level %d; set it to %d or remove it", n.Name(), limit, supported, current)
 	case limit < current:
 		return fmt.Sprintf("node.max_feature_level of %s is %d, but the cluster is already at level %d and cannot go back; set it to %d or remove it", n.Name(), limit, current, current)
 	}

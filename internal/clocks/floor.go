@@ -6,7 +6,7 @@ import (
 )
 
 // floorAtStart returns the earliest date that this machine's clock may show until the voters confirm a time.
-// A clock that is far behind already must pass the saved time.
+// If the clock starts over MaxLeap behind, it must reach the saved time.
 func (c *Clock) floorAtStart() time.Time {
 	saved := c.solo.reached.Add(c.cfg.Boot())
 	if lenient := saved.Add(-MaxLeap); c.cfg.Wall().After(lenient) {

@@ -34,6 +34,10 @@ type solo struct {
 
 func (s *solo) observe(own time.Time, boot time.Duration) {
 	s.guessed = false
+	// A leap back, or the end of such a leap, starts a new hold. The earliest origin would otherwise be believed.
+	if step := own.Sub(s.claimed); step < -MaxLeap || step > MaxLeap && s.claimed.Before(s.reached) {
+		s.holdEnd = 0
+	}
 	if s.holdEnd != 0 {
 		if s.claimed = earlier(s.claimed, own); boot >= s.holdEnd {
 			s.reached = s.claimed
@@ -81,7 +85,7 @@ func (c *Clock) Hold(name string) string {
 	case leap < 0:
 		what = "%s finds the voters' clocks set back by %s. Their time server may be wrong, so it keeps the later times in its records"
 	default:
-		what = "%s finds that the cluster was down for %s, or that the voters' clocks have leaped ahead. It keeps what has expired since"
+		what = "%s finds that the cluster was down for %s, or that the voters' clocks have leaped ahead, so it delays purging expired records"
 	}
 	return fmt.Sprintf(what+" for another %s. If the date is wrong, correct it", name, roughly(leap.Abs()), roughly(max(0, v.holdEnd-c.cfg.Boot())))
 }
@@ -90,7 +94,7 @@ func (c *Clock) logHold() {
 	if warning := c.Hold("this node"); warning != "" {
 		c.cfg.Logger.Warn(warning)
 	} else {
-		c.cfg.Logger.Info("this node purges by the current time again")
+		c.cfg.Logger.Info("this node has resumed purging expired records")
 	}
 }
 

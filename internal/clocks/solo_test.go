@@ -28,3 +28,23 @@ func TestALoneNodeBelievesALeapAfterADayButNotASecondOneWithIt(t *testing.T) {
 		t.Error("the node still holds off")
 	}
 }
+
+func TestABriefLeapBackDuringAHoldIsNeverBelieved(t *testing.T) {
+	began := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
+	afterDowntime, wrong := began.Add(time.Hour), began.AddDate(-1, 0, 0)
+	for _, at := range []time.Duration{time.Hour, holdOff} {
+		s := solo{reached: began}
+		for boot := time.Duration(0); boot < 3*holdOff; boot += time.Hour {
+			own := afterDowntime
+			if boot == at {
+				own = wrong
+			}
+			if s.observe(own, boot); s.reached.Before(began) {
+				t.Fatalf("after %s, the node believes the leap that came after %s", boot, at)
+			}
+		}
+		if !s.reached.Equal(afterDowntime) {
+			t.Errorf("the node has reached %s, want %s", s.reached, afterDowntime)
+		}
+	}
+}

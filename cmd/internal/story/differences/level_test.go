@@ -38,7 +38,7 @@ func TestANodeWhoseLevelLimitCannotHoldJoinsAndSaysSo(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		limits := map[string]int{"node1": 12, "node2": 120}
 		w := start(t, 3, func(name string, o *node.Options) { o.Settings.NodeMaxFeatureLevel = limits[name] })
-		w.reports(w.Nodes[0], "node1 is 12, but the cluster is already at level", "node2 is 120 and holds nothing")
+		w.reports(w.Nodes[0], "node1 is 12, but the cluster is already at level", "node2 is 120 and has no effect")
 		w.logs(w.Nodes[1], "cannot go back")
 		story.Must(t, w.Nodes[1], http.MethodPut, story.ClusterSettings, needsLevel13)
 	})

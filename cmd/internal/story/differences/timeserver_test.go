@@ -109,7 +109,7 @@ func TestAWrongTimeServerDeletesNothing(t *testing.T) {
 
 				w.setAllClocks(0)
 				for _, n := range w.Nodes {
-					w.logs(n, "purges by the current time again")
+					w.logs(n, "resumed purging")
 				}
 				w.accepts(before)
 				w.must(w.Prepare("node4").TryStart(before.join))
