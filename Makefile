@@ -220,7 +220,7 @@ faults: ## whole nodes that are broken while clients use them: stories in five m
 		-faults.runs=$(RUNS) -faults.seed=$(SEED) -faults.time=$(TIME)
 
 fleet: ## ten services as processes, through two CA rotations, six faults, a silent resolver and the replacement of all nodes: 10 minutes
-	$(GO) test ./cmd/internal/story/fleet -v -count 1 -timeout $(TIMEOUT) -run Unattended -fleet
+	$(GO) test ./cmd/internal/story/fleet -v -count 1 -timeout 30m -run Unattended -fleet
 
 floods: ## what strangers can do to a node, TIME=5s each: memory, and how long its users wait
 	cd test && $(GO) test ./floods -v -count 1 -timeout $(TIMEOUT) -floods.time=$(TIME)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"time"
 )
 
@@ -24,20 +25,24 @@ func (c *dnsCache) DialContext(ctx context.Context, network, address string) (ne
 	if len(addresses) == 0 {
 		return nil, &net.OpError{Op: "dial", Net: network, Err: unresolved}
 	}
-	conn, err := c.dialFirst(ctx, network, addresses, port)
-	if e := c.entry(host); err != nil && !e.settled {
+	var late dnsEntry
+	if unresolved != nil {
+		late = c.entry(host)
+	}
+	conn, err := c.dialFirst(ctx, network, addresses, port, late.running)
+	if err != nil && late.running != nil && !late.settled {
 		// A command that exited now would never learn a node's new address from a slow resolver.
 		select {
-		case <-e.running.done:
-			if e.running.err == nil {
-				return c.dialFirst(ctx, network, e.running.found, port)
+		case <-late.running.done:
+			if late.running.err == nil {
+				return c.dialFirst(ctx, network, late.running.found, port, nil)
 			}
 		case <-ctx.Done():
 		}
 	}
 	switch {
 	case err != nil && unresolved != nil:
-		err = fmt.Errorf("%w, and so does the last known address (%w)", unresolved, err)
+		err = fmt.Errorf("%w; cannot connect to the last known address (%w)", unresolved, err)
 	case err == nil && unresolved == nil:
 		confirmed := mergeAddresses(addresses, nil)
 		c.update(host, func(e *dnsEntry) {
@@ -49,11 +54,12 @@ func (c *dnsCache) DialContext(ctx context.Context, network, address string) (ne
 	return conn, err
 }
 
-// dialFirst returns the first connection that one of the addresses accepts, or the first error.
-func (c *dnsCache) dialFirst(ctx context.Context, network string, addresses []netip.Addr, port string) (net.Conn, error) {
+// dialFirst returns the first connection that one of the addresses accepts, or the first error. If the lookup late
+// is not nil and ends meanwhile, its addresses are tried too.
+func (c *dnsCache) dialFirst(ctx context.Context, network string, addresses []netip.Addr, port string, late *dnsLookup) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	conns, failures := make(chan net.Conn), make(chan error, len(addresses))
+	conns, failures := make(chan net.Conn), make(chan error, len(addresses)+dnsMaxAddresses)
 	try := func(address netip.Addr) {
 		conn, err := c.dial(ctx, network, net.JoinHostPort(address.String(), port))
 		if err != nil {
@@ -67,7 +73,13 @@ func (c *dnsCache) dialFirst(ctx context.Context, network string, addresses []ne
 			failures <- ctx.Err()
 		}
 	}
-	var first error
+	var (
+		first    error
+		resolved <-chan struct{}
+	)
+	if late != nil {
+		resolved = late.done
+	}
 	for untried, failed := addresses, 0; failed < len(addresses); {
 		var next <-chan time.Time
 		if len(untried) > 0 {
@@ -79,6 +91,9 @@ func (c *dnsCache) dialFirst(ctx context.Context, network string, addresses []ne
 			return conn, nil
 		case err := <-failures:
 			first, failed = cmp.Or(first, err), failed+1
+		case <-resolved:
+			found := mergeAddresses(late.found, nil)
+			addresses, untried, resolved = slices.Concat(addresses, found), slices.Concat(found, untried), nil
 		case <-next:
 		}
 	}

@@ -12,14 +12,14 @@ import (
 // net/http's writers, because handlers assume them.
 type cookieWriter struct {
 	http.ResponseWriter
-	ctx     context.Context
-	hasBody bool // the headers have been sent
+	ctx         context.Context
+	headersSent bool
 }
 
-// body returns the writer below, for a call that may send the headers.
-func (w *cookieWriter) body() http.ResponseWriter {
-	if !w.hasBody {
-		w.hasBody = true
+// beforeWrite returns the writer below, for a call that may send the headers.
+func (w *cookieWriter) beforeWrite() http.ResponseWriter {
+	if !w.headersSent {
+		w.headersSent = true
 		RemoveConsoleCookies(w.Header())
 	}
 	return w.ResponseWriter
@@ -32,7 +32,7 @@ func (w *cookieWriter) WriteHeader(status int) {
 }
 
 // Write implements http.ResponseWriter.
-func (w *cookieWriter) Write(p []byte) (int, error) { return w.body().Write(p) }
+func (w *cookieWriter) Write(p []byte) (int, error) { return w.beforeWrite().Write(p) }
 
 // ReadFrom lets net/http use sendfile. An empty reader sends no headers.
 func (w *cookieWriter) ReadFrom(r io.Reader) (int64, error) {
@@ -41,7 +41,7 @@ func (w *cookieWriter) ReadFrom(r io.Reader) (int64, error) {
 }
 
 // FlushError is for http.ResponseController.
-func (w *cookieWriter) FlushError() error { return http.NewResponseController(w.body()).Flush() }
+func (w *cookieWriter) FlushError() error { return http.NewResponseController(w.beforeWrite()).Flush() }
 
 // Flush implements http.Flusher.
 func (w *cookieWriter) Flush() { _ = w.FlushError() }

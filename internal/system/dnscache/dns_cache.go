@@ -99,6 +99,9 @@ func (c *dnsCache) addresses(ctx context.Context, host string) ([]netip.Addr, er
 		}
 	case <-overdue:
 	case <-ctx.Done():
+		if errors.Is(ctx.Err(), context.Canceled) { // that says nothing about the resolver
+			return nil, ctx.Err()
+		}
 	}
 	return c.entry(host).known, fmt.Errorf("the DNS resolver fails (%w)", err)
 }

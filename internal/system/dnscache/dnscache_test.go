@@ -196,6 +196,15 @@ func TestANewProcessWaitsOnceForTheResolverIfItsNodeHasMoved(t *testing.T) {
 	})
 }
 
+func TestALateResponseRescuesADialThatHangsAtThePreviousAddress(t *testing.T) {
+	tell(t, func(c *caller) {
+		testkit.WriteFile(c.T, c.file, `{"`+nodeName+`":["`+hangingIP+`"]}`)
+		c.restart()
+		c.resolver(slowly(at(newIP)))
+		c.reaches(newIP, 5*time.Second)
+	})
+}
+
 func TestADamagedFileIsReplaced(t *testing.T) {
 	tell(t, func(c *caller) {
 		for _, damaged := range []string{"", "null", `{"node0.test":["10.`, `{"node0.test":[""]}`} {

@@ -164,7 +164,7 @@ func (c *windowConn) Write(p []byte) (int, error) {
 		out = appendFrame(out, frameSettings, c.hiddenSetting)
 		out = appendFrame(out, frameWindowUpdate, binary.BigEndian.AppendUint32(nil, c.hiddenIncrement))
 		c.wide.Store(true)
-		c.liftLimit()
+		c.liftLimit() // a Read may be waiting, and narrow will not see a later GOAWAY
 	}
 	if _, err := c.Conn.Write(out); err != nil {
 		return 0, err

@@ -67,7 +67,7 @@ func TestAClusterAndItsMachinesRestartWhileTheResolverIsSilent(t *testing.T) {
 		f.silenceResolver()
 		f.revokeAt(f.nodes...)
 
-		// The first node has created the cluster, so it is the leader that dies.
+		f.jeton("node", "transfer-leadership", f.nodes[0].Name) // so that the leader dies
 		f.nodes[0].Kill()
 		f.named("node0 is unreachable", "DNS resolver")
 		f.revokeAt(f.nodes[1:]...)

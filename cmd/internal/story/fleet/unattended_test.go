@@ -262,6 +262,11 @@ func TestTenServicesRunUnattendedAndTheStatusNamesWhatBreaks(t *testing.T) {
 	if !*unattended {
 		t.Skip("make fleet runs it")
 	}
+	defer func() {
+		if t.Skipped() {
+			t.Error("make fleet needs Linux, unshare, iproute2 and user namespaces")
+		}
+	}()
 	dnstest.Run(t, func(dns *dnstest.Server) { newFarm(t, dns, 5, 5).runUnattended() })
 }
 
@@ -327,7 +332,7 @@ func (f *farm) replaceAllNodes() {
 			}
 			f.silenceResolver()
 		}
-		f.Log(f.jeton("node", "remove", old.Name))
+		f.jeton("node", "remove", old.Name)
 		f.await(old.Name+" to exit", old.HasEnded)
 		f.dns.Remove(hostOf(old))
 		f.awaitGreen()
