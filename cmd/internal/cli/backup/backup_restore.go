@@ -165,7 +165,7 @@ func nameLockedOut(w io.Writer, r jetonclient.Restore) {
 		}
 	}
 	name(r.EnrolledTokens.Deleted, ", because it deletes their tokens", "create")
-	name(r.EnrolledTokens.Reset, ", because the backup lacks their enrollment", "rotate")
+	name(r.EnrolledTokens.Reset, ", because they had not enrolled when the backup was made", "rotate")
 	if l := r.EnrolledTokens.Foreign; l.Total > 0 {
 		fmt.Fprintf(w, "These machines enrolled with the other cluster. A machine is locked out if it lacks this cluster's addresses or CA, "+
 			"and then needs a string from 'jeton token rotate ACCOUNT/NAME --enroll': %s\n", tokenNames(l, len(l.Names)))

@@ -3,7 +3,6 @@ package fleet
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,8 +10,6 @@ import (
 	"jeton/client"
 	"jeton/cmd/internal/cli"
 )
-
-const followAdvice = "wait five minutes for enrolled machines to learn the other members' addresses, and give the rest a new --url"
 
 // ConfirmRemoval names the guards and proxies that would have no member's address left without the member that
 // has this name or id. It returns an error only if a terminal is asked and declines, so no team can block a removal.
@@ -33,23 +30,26 @@ func ConfirmRemoval(ctx context.Context, p *cli.Program, c *cli.Client, name str
 	leaving := members.Nodes[at]
 	stranded, unknown := strandedWithout(list.Instances, slices.Delete(members.Nodes, at, at+1))
 	if len(stranded) > 0 {
-		p.Notef("warning: without %s, these guards and proxies have no member's address left; %s\n", cli.Visible(leaving.Name), followAdvice)
+		p.Notef("warning: without %s, these guards and proxies have no member's address left:", cli.Visible(leaving.Name))
 		if err := writeInstances(p.Stderr, stranded, false); err != nil {
 			return err
 		}
-		fmt.Fprintln(p.Stderr)
+		p.Notef("Restart those that have fixed addresses with a remaining member's address. Enrolled machines learn the addresses within five minutes, but only from a node that they still reach.")
 	}
-	if unknown > 0 {
-		p.Notef("The command cannot check %d of the guards and proxies, because of a load balancer, other names for the nodes, or an earlier release.", unknown)
+	if len(unknown) > 0 {
+		p.Notef("Check the addresses of these guards and proxies yourself, because they use a load balancer, other names for the nodes, or an earlier release:")
+		if err := writeInstances(p.Stderr, unknown, false); err != nil {
+			return err
+		}
 	}
 	reasons := gapsWithout(list, leaving.Name)
 	for _, reason := range reasons {
-		p.Notef("Not every guard and proxy was checked for a different member's address: %s.", cli.Visible(reason))
+		p.Notef("The removal may cut off guards or proxies that the cluster does not list: %s.", cli.Visible(reason))
 	}
 	if len(stranded)+len(reasons) == 0 || yes || !cli.IsTerminalIn(p.Stdin) || !cli.IsTerminal(p.Stderr) {
 		return nil
 	}
-	return p.Confirm("Remove "+cli.Visible(leaving.Name)+" anyway?", followAdvice+", or skip the question with --yes")
+	return p.Confirm("Remove "+cli.Visible(leaving.Name)+" anyway?", "try again once every guard and proxy has a remaining member's address, or skip the question with --yes")
 }
 
 // WarnUnchecked says why a removal goes ahead without a look at the fleet. It is silent if the removal will fail for
@@ -61,20 +61,19 @@ func WarnUnchecked(p *cli.Program, c *cli.Client, err error) {
 }
 
 // strandedWithout returns the instances that have a member's address, but that of no remaining member. It also
-// counts the processes that have no member's address.
-func strandedWithout(instances []client.Instance, remaining []client.Member) (stranded []client.Instance, unknown int) {
-	unchecked := map[string]bool{}
+// returns the instances that have no member's address.
+func strandedWithout(instances []client.Instance, remaining []client.Member) (stranded, unknown []client.Instance) {
 	for _, i := range instances {
 		addresses := strings.Split(i.NodeAddresses, ",")
 		switch {
 		case !isAwaited(i):
 		case i.NodeAddresses == "":
-			unchecked[i.ID] = true
+			unknown = append(unknown, i)
 		case !slices.ContainsFunc(remaining, func(m client.Member) bool { return slices.Contains(addresses, m.HTTPAddress) }):
 			stranded = append(stranded, i)
 		}
 	}
-	return stranded, len(unchecked)
+	return stranded, unknown
 }
 
 // gapsWithout ignores that the leaving member is down, because no process then loses anything by its removal.

@@ -91,8 +91,9 @@ func TestARemovalNamesTheProcessesThatItLeavesWithoutAnAddress(t *testing.T) {
 		time.Sleep(3 * time.Minute)
 
 		said := s.admin.run("jeton node remove "+first.Name, "no member's address left", "shop/fixed", "shop/orders", "load balancer", "was removed")
-		if strings.Contains(said.stderr, "shop/follows") || strings.Contains(said.stderr, "shop/balanced") {
-			s.Errorf("the warning names too many:\n%s", said)
+		_, unchecked, _ := strings.Cut(said.stderr, "load balancer")
+		if strings.Contains(said.stderr, "shop/follows") || !strings.Contains(unchecked, "shop/balanced") || strings.Count(unchecked, "connected") != 1 {
+			s.Errorf("the warning names the wrong processes:\n%s", said)
 		}
 	})
 }
