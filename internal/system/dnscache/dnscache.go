@@ -37,7 +37,7 @@ func (c *dnsCache) LookupHost(ctx context.Context, host string) ([]string, error
 	}
 	hosts := make([]string, len(addresses))
 	for i, address := range addresses {
-		hosts[i] = address.String()
+		hosts[i] = address.Unmap().String()
 	}
 	return hosts, nil
 }
