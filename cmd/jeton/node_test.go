@@ -99,7 +99,7 @@ func TestMembersAreChangedByName(t *testing.T) {
 		{[]string{"remove", "node/1 é"}, "node/1 é was removed from the cluster\n", "cluster.join_secret on every node, and after that the CA, with 'jeton ca rotate'", "DELETE /_jeton/nodes/node%2F1%20%C3%A9"},
 		{[]string{"promote", "node1"}, "node1 will be a voter as soon as it has caught up\n", "", "POST /_jeton/nodes/node1/_promote"},
 		{[]string{"demote", "node1"}, "node1 is now a read replica\n", "", "POST /_jeton/nodes/node1/_demote"},
-		{[]string{"leave"}, "the node at " + a.URL + " is leaving the cluster and will stop\n", "", "POST /_jeton/nodes/_local/_leave"},
+		{[]string{"leave"}, "the node at " + a.URL + " is leaving the cluster and will stop\n", "the guards and proxies were not checked", "POST /_jeton/nodes/_local/_leave"},
 		{[]string{"transfer-leadership"}, "leadership was transferred\n", "", "POST /_jeton/leadership/_transfer"},
 		{[]string{"transfer-leadership", "node1"}, "leadership was transferred\n", "", `POST /_jeton/leadership/_transfer {"node":"node1"}`},
 		{[]string{"ca"}, "-----BEGIN CERTIFICATE-----\n", "", "GET /_jeton/ca"},
