@@ -39,3 +39,10 @@ func TestTheStoryOfAnEnrollment(t *testing.T) {
 		})
 	}
 }
+
+func TestTheStoryOfTheMembersAddresses(t *testing.T) {
+	address := serve(t, Config{})
+	for _, c := range readGolden(t, "testdata/addresses.story") {
+		t.Run(c.name, func(t *testing.T) { c.check(t, exchange(t, address, c.request)) })
+	}
+}
