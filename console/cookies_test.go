@@ -3,18 +3,25 @@ package console
 import (
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"testing"
 
-	"jeton/client"
+	"jeton/internal/gateway"
 )
 
-func TestGuardsAndProxiesKnowAllCookiesOfTheConsole(t *testing.T) {
+func TestAllCookiesOfTheConsoleHaveNamesThatAreKeptFromServices(t *testing.T) {
 	w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, root, nil)
 	setCookie(w, r, sessionCookie, "session")
 	setNotice(w, r, "Saved.")
 	attemptsOf(w, r, "http://127.0.0.1").add("attempt")
 	attemptsOf(w, r, "https://jeton.example").add("attempt")
-	if client.RemoveConsoleCookies(w.Header()); len(w.Header()) > 0 {
-		t.Errorf("services would receive %v; add the names to client/cookies.go and internal/gateway", w.Header())
+	removed, cookies := regexp.MustCompile("^"+gateway.ConsoleCookieName+"="), w.Header().Values("Set-Cookie")
+	if len(cookies) < 4 {
+		t.Fatalf("the console has set only %q", cookies)
+	}
+	for _, cookie := range cookies {
+		if !removed.MatchString(cookie) {
+			t.Errorf("services would receive %s; add its name to client/cookies.go and internal/gateway", cookie)
+		}
 	}
 }
