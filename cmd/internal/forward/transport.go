@@ -54,6 +54,8 @@ type TransportOptions struct {
 	// Window is how much of an HTTP/2 response it buffers for a client that reads slowly, in bytes.
 	Window int
 	CAs    *CAs
+	// ServerName, if set, is the name that the upstream's certificate must have, instead of a URL's host.
+	ServerName string
 }
 
 // NewTransport returns a Transport.
@@ -87,7 +89,7 @@ func (t *Transport) newPool(roots *x509.CertPool, idleTimeout time.Duration) *ht
 	return &http.Transport{
 		Protocols:             protocols,
 		DialContext:           t.dial,
-		TLSClientConfig:       &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+		TLSClientConfig:       &tls.Config{RootCAs: roots, ServerName: t.ServerName, MinVersion: tls.VersionTLS12},
 		TLSHandshakeTimeout:   10 * time.Second,
 		ExpectContinueTimeout: time.Second, // so that the service can refuse an upload before it is sent
 		MaxIdleConnsPerHost:   256,
