@@ -5,6 +5,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -77,8 +78,12 @@ func namesOf[V any](records map[Name]V, account string) []Name {
 	return keep(slices.Collect(maps.Keys(records)), func(n Name) bool { return n.Account == account })
 }
 
-// PutService creates a service, or replaces it.
+// PutService creates a service, or replaces it and keeps its ID. `tls: auto` needs an https URL.
 func (s *State) PutService(name string, service Service) bool {
+	if service.AutoTLS && !strings.HasPrefix(service.URL, "https://") {
+		return false
+	}
+	service.ID = cmp.Or(s.Services[name].ID, service.ID)
 	s.Services[name] = service
 	return true
 }

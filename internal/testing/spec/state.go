@@ -7,6 +7,7 @@
 //   - credentials.go: whom each kind of credential identifies.
 //   - access.go: who passes the API, a gateway's requirement and a service's rules.
 //   - changes.go, tokens.go, enrollment.go and restore.go: what each operation does, or that it is refused.
+//   - tls.go: who gets a certificate or a root, and which certificate a caller accepts.
 //   - history.go and warnings.go: what may be seen while nodes and guards fail.
 //
 // The drivers in cmd/internal/story/soak compare the product with it.
@@ -48,6 +49,8 @@ type State struct {
 	Mappings map[string]Mapping
 
 	Files map[ID]bool // the secrets in the nodes' files, which no backup has
+
+	RootSecret ID // from which the roots of services derive; no backup has it
 }
 
 // Account is a service account.
@@ -60,8 +63,9 @@ type Account struct {
 
 // Service says who may call it.
 type Service struct {
+	ID                            ID
 	Description, URL, TokenHeader string
-	Observed, Preflight           bool
+	Observed, Preflight, AutoTLS  bool
 	Outage                        time.Duration
 	Public                        []string
 	Rules                         map[string]Rule
