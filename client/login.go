@@ -53,6 +53,9 @@ type AccessToken struct {
 	// ServiceURL and TokenHeader are the url and the token_header of that service. Jeton tells them
 	// only to an account that the service admits.
 	ServiceURL, TokenHeader string
+	// ServiceRoot is the PEM root certificate of a service with tls: auto, and comes with ServiceURL. Send the
+	// token only to a server that this root verifies for the host of ServiceURL, as [Client.Transport] does.
+	ServiceRoot string
 
 	secret uint64 // see noting; only a Transport sets it
 }
@@ -65,6 +68,7 @@ type accessTokenResponse struct {
 
 	Service     string
 	ServiceURL  string `json:"service_url"`
+	ServiceRoot string `json:"service_root"`
 	TokenHeader string `json:"token_header"`
 }
 
@@ -119,7 +123,7 @@ func (c *Client) login(ctx context.Context, form url.Values, header http.Header,
 	}
 	token := AccessToken{
 		Value: r.Value, Roles: strings.Fields(r.Scope), Expires: start.Add(time.Duration(r.ExpiresIn) * time.Second), Audiences: r.Audiences,
-		Service: r.Service, ServiceURL: r.ServiceURL, TokenHeader: r.TokenHeader,
+		Service: r.Service, ServiceURL: r.ServiceURL, ServiceRoot: r.ServiceRoot, TokenHeader: r.TokenHeader,
 	}
 	// An older node ignores what it does not know, and issues a token that is wider than requested.
 	switch {

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"log/slog"
 	"net/http"
@@ -27,24 +28,34 @@ const loginTimeout = time.Minute
 // for a token that lives for twice the service's outage time, so it passes in an outage if the service has
 // admitted it within that time. For that, a request waits up to a second for a renewal that is overdue.
 //
-// Every server that you call through it receives the token. A redirect gets it only while scheme,
-// host and port stay the same.
+// If that service has tls: auto, the token goes only over https, and only to a server that the service's root
+// verifies for the host of the service's url, whichever address you request. Requests then use a copy of base
+// without its TLS settings, so base must be nil, an [*http.Transport], or from [WrapTransport]. After a failed
+// verification it logs in again to look for a new root, and retries the request if its body allows that.
+//
+// Otherwise, every server that you call through it receives the token. A redirect gets the token only while
+// scheme, host and port stay the same.
 func (c *Client) Transport(l Login, base http.RoundTripper) http.RoundTripper {
 	if base == nil {
 		base = http.DefaultTransport
 	}
+	var tokens *tokenSource
 	login := func(outlast bool) func(context.Context) (AccessToken, error) {
 		return func(ctx context.Context) (AccessToken, error) {
 			l, secret := l, uint64(0)
 			l.Outlast, l.Token = outlast, noting(l.Token, &secret)
 			token, err := c.Login(ctx, l)
 			token.secret = secret
+			if err == nil && l.Service != "" {
+				err = tokens.learn(token.ServiceURL, token.ServiceRoot)
+			}
 			return token, err
 		}
 	}
-	tokens := onDemand(login(false))
+	tokens = onDemand(login(false))
 	if l.Service != "" {
 		tokens.outlast = detached(login(true))
+		tokens.destination.Store(new(destination))
 	}
 	return &loginTransport{base, c.transport, tokens}
 }
@@ -87,7 +98,7 @@ func (t *loginTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	sent := false
-	return t.tokens.roundTrip(req.Context(), token, !isStream(req), func(token *grant) (_ *http.Response, err error) {
+	send := func(token *grant, to *destination) (_ *http.Response, err error) {
 		out := withToken(req, token)
 		if sent && req.GetBody != nil {
 			if out.Body, err = req.GetBody(); err != nil {
@@ -95,17 +106,35 @@ func (t *loginTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 			}
 		}
 		sent = true
-		return t.base.RoundTrip(out)
+		return t.send(out, to)
+	}
+	return t.tokens.roundTrip(req.Context(), token, !isStream(req), func(token *grant) (*http.Response, error) {
+		return t.tokens.deliver(req.Context(), !isStream(req), func(to *destination) (*http.Response, error) { return send(token, to) })
 	})
+}
+
+// send sends a request that has its token.
+func (t *loginTransport) send(req *http.Request, to *destination) (*http.Response, error) {
+	if to == nil || to.root == "" {
+		return t.base.RoundTrip(req)
+	}
+	pool, err := to.transport(req.URL.Scheme, func(config *tls.Config) (http.RoundTripper, error) { return cloneWithTLS(t.base, config) })
+	if err != nil {
+		if req.Body != nil {
+			_ = req.Body.Close()
+		}
+		return nil, err
+	}
+	return pool.RoundTrip(req)
 }
 
 // CloseIdleConnections is called by [http.Client.CloseIdleConnections]. It also closes the idle
 // connections to Jeton, which logins leave behind.
 func (t *loginTransport) CloseIdleConnections() {
-	for _, transport := range []http.RoundTripper{t.base, t.toJeton} {
-		if closer, ok := transport.(interface{ CloseIdleConnections() }); ok {
-			closer.CloseIdleConnections()
-		}
+	closeIdle(t.base)
+	closeIdle(t.toJeton)
+	if to := t.tokens.destination.Load(); to != nil {
+		to.closeIdleConnections()
 	}
 }
 

@@ -7,13 +7,18 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write proxy/token_source.go")
+var update = flag.Bool("update", false, "write the proxy's copies of the client's files")
 
 // Package client does not export its token source, and cannot import the server, so the proxy has a copy.
 // This test is not beside the copy, because an outdated one may not compile.
 func TestTheProxyChoosesTokensWithTheClientsCode(t *testing.T) {
-	const copied = "proxy/token_source.go"
-	original, err := os.ReadFile("../../../client/token_source.go")
+	checkCopy(t, "token_source.go")
+	checkCopy(t, "destination.go")
+}
+
+func checkCopy(t *testing.T, name string) {
+	copied := "proxy/" + name
+	original, err := os.ReadFile("../../../client/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}

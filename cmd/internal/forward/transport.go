@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -33,6 +34,7 @@ var ErrOwnAddress = errors.New("the request would go round in a circle")
 type Transport struct {
 	TransportOptions
 	dialer machine.Dialer
+	config *tls.Config // if set, it overrides CAs and ServerName
 	pools  atomic.Pointer[pools]
 }
 
@@ -65,6 +67,21 @@ func NewTransport(on machine.Machine, o TransportOptions) *Transport {
 	return t
 }
 
+// WithTLS returns a Transport that shares no connection with t, and makes every handshake with config.
+func (t *Transport) WithTLS(config *tls.Config) *Transport {
+	clone := &Transport{TransportOptions: t.TransportOptions, dialer: t.dialer, config: config}
+	clone.CAs = new(CAs)
+	clone.pools.Store(clone.newPools(nil))
+	return clone
+}
+
+// CloseIdleConnections leaves open requests alone.
+func (t *Transport) CloseIdleConnections() {
+	pools := t.pools.Load()
+	pools.plain.CloseIdleConnections()
+	pools.grpc.CloseIdleConnections()
+}
+
 // currentPools replaces the pools after a change of the CAs. Open requests keep their connections, which get no
 // further request and end by their idle timeout.
 func (t *Transport) currentPools() *pools {
@@ -89,7 +106,7 @@ func (t *Transport) newPool(roots *x509.CertPool, idleTimeout time.Duration) *ht
 	return &http.Transport{
 		Protocols:             protocols,
 		DialContext:           t.dial,
-		TLSClientConfig:       &tls.Config{RootCAs: roots, ServerName: t.ServerName, MinVersion: tls.VersionTLS12},
+		TLSClientConfig:       cmp.Or(t.config.Clone(), &tls.Config{RootCAs: roots, ServerName: t.ServerName, MinVersion: tls.VersionTLS12}),
 		TLSHandshakeTimeout:   10 * time.Second,
 		ExpectContinueTimeout: time.Second, // so that the service can refuse an upload before it is sent
 		MaxIdleConnsPerHost:   256,
@@ -113,7 +130,7 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		pool = pools.grpc
 	}
 	response, err := pool.RoundTrip(r)
-	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
+	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted && t.config == nil {
 		err = fmt.Errorf("%w; put the service's CA into the file of --upstream-cacert, because --cacert is only for the nodes", err)
 	}
 	return response, err

@@ -56,6 +56,9 @@ JETON_JWT_FILE or JETON_JWT. A JWT or an imported key also needs --account. It e
 the cluster refuses its first login. If no node can be reached, it answers 503 and keeps
 trying. If one of several services does not admit it, it serves the others and keeps trying.
 
+A service with tls: auto gets its token only over https, and only if its own root verifies
+the host in its url. --to, --upstream-cacert and --allow-plain-http do not change that.
+
 Only with --as-me does it use your session from 'jeton login'. The service then needs a
 rule with people. When the session has ended, sign in again; the proxy needs no restart.
 
@@ -102,7 +105,7 @@ code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignore
 	flags.StringVar(&o.jwtFile, "jwt-file", "", "`file` with a workload's JWT, read for each login; - for stdin (JETON_JWT_FILE)")
 	o.identity.Register(flags)
 	flags.StringArrayVar(&to, "to", nil, "reach a service at this address instead of its url, as `SERVICE=URL`")
-	flags.StringVar(&o.upstreamCA, "upstream-cacert", "", "`file` with the CAs of https services, instead of the system's; read again when it changes")
+	flags.StringVar(&o.upstreamCA, "upstream-cacert", "", "`file` with the CAs of https services without tls: auto, instead of the system's; read again when it changes")
 	flags.BoolVar(&o.allowPlainHTTP, "allow-plain-http", false, "send tokens to services and nodes on other machines without TLS")
 	flags.StringSliceVar(&o.allowedHosts, "allow-host", nil, "a further `name` by which callers may reach the ports")
 	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez, /readyz and /metrics, without authentication")

@@ -2,7 +2,9 @@ package proxy
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -30,8 +32,6 @@ const (
 	maxRepeatable = 64 << 10
 	// idleTimeout is shorter than the keep-alive of gateways, of which Apache's five seconds are the shortest.
 	idleTimeout = 4 * time.Second
-	// lookUpEvery separates the logins that look for a failing service's new url. Each uses up an access token.
-	lookUpEvery = 30 * time.Second
 )
 
 // route passes the requests of one port on to its service.
@@ -136,17 +136,7 @@ func (r *route) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err := keepSmallBody(req); err != nil {
 		return nil, err
 	}
-	repeatable := req.Body == nil || req.GetBody != nil
-	send := func(g *grant) (*http.Response, error) { return r.send(req, g) }
-	response, err := r.session.roundTrip(req.Context(), g, repeatable, send)
-	if r.to == nil && mayHaveMoved(response, err) && r.lookUps.Due(lookUpEvery) {
-		login := r.session.recheck(req.Context())
-		if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" && repeatable {
-			if next, _ := r.session.await(req.Context(), login, time.After(loginPatience)); next != nil && *next.target != *g.target {
-				response, err = r.session.roundTrip(req.Context(), next, repeatable, send)
-			}
-		}
-	}
+	response, err := r.sendAndFollow(req, g)
 	if err == nil && refusesToken(response) && response.Header[passedHeader] == nil {
 		if failed := r.session.whyRefused(); failed != nil { // the guard's 401 would not say what to do
 			_ = response.Body.Close()
@@ -168,9 +158,35 @@ func (r *route) RoundTrip(req *http.Request) (*http.Response, error) {
 	return response, err
 }
 
+// sendAndFollow sends a request, and looks for a new url if the service does not respond at its address.
+func (r *route) sendAndFollow(req *http.Request, g *grant) (*http.Response, error) {
+	ctx, repeatable := req.Context(), req.Body == nil || req.GetBody != nil
+	send := func(g *grant) (*http.Response, error) {
+		return r.session.deliver(ctx, repeatable, func(to *destination) (*http.Response, error) { return r.send(req, g, to) })
+	}
+	before := r.session.destination.Load()
+	response, err := r.session.roundTrip(ctx, g, repeatable, send)
+	if r.to != nil || !mayHaveMoved(response, err) {
+		return response, err
+	}
+	if r.lookUps.Due(lookUpEvery) {
+		r.session.recheck(ctx)
+	}
+	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" && repeatable && r.session.awaitDestination(ctx) != before {
+		return r.session.roundTrip(ctx, r.session.current().latest, repeatable, send)
+	}
+	return response, err
+}
+
 // mayHaveMoved reports whether nobody has responded at a service's address, or only a gateway that lacks the service.
 func mayHaveMoved(response *http.Response, err error) bool {
-	return err != nil || response.StatusCode >= http.StatusBadGateway && response.StatusCode <= http.StatusGatewayTimeout && response.Header[forward.UndecidedHeader] == nil
+	if err != nil {
+		return !isUnverified(err) // deliver has its own look-ups
+	}
+	if response.StatusCode == http.StatusBadRequest {
+		return response.Proto == "HTTP/1.0" // a guard that has switched to TLS responds to plain HTTP like this
+	}
+	return response.StatusCode >= http.StatusBadGateway && response.StatusCode <= http.StatusGatewayTimeout && response.Header[forward.UndecidedHeader] == nil
 }
 
 // keepSmallBody sets GetBody. A body of unknown length is never kept, because its caller may wait for the
@@ -188,19 +204,34 @@ func keepSmallBody(req *http.Request) error {
 	return nil
 }
 
+// target returns where requests go.
+func (r *route) target(to *destination) *url.URL { return cmp.Or(r.to, to.url) }
+
+// transportTo returns the transport that verifies the service.
+func (r *route) transportTo(to *destination) (http.RoundTripper, error) {
+	if to.root == "" {
+		return r.transport, nil
+	}
+	return to.transport(r.target(to).Scheme, func(config *tls.Config) (http.RoundTripper, error) { return r.transport.WithTLS(config), nil })
+}
+
 // send sends a copy of the request with one token.
-func (r *route) send(req *http.Request, g *grant) (*http.Response, error) {
-	out := *req
-	out.URL, out.Host, out.Header = atTarget(g.target, *req.URL), "", maps.Clone(req.Header)
+func (r *route) send(req *http.Request, g *grant, to *destination) (*http.Response, error) {
+	transport, err := r.transportTo(to)
+	if err != nil {
+		return nil, fmt.Errorf("--to %s: %w", r.service, err)
+	}
+	out, target := *req, r.target(to)
+	out.URL, out.Host, out.Header = atTarget(target, *req.URL), "", maps.Clone(req.Header)
 	out.Header[g.header] = []string{g.value.Reveal()}
 	if out.Header["Origin"] != nil { // it is the proxy's own, and servers of WebSockets compare it with Host
-		out.Header.Set("Origin", g.target.Scheme+"://"+g.target.Host)
+		out.Header.Set("Origin", target.Scheme+"://"+target.Host)
 	}
 	if req.GetBody != nil {
 		out.Body, _ = req.GetBody() // cannot fail
 	}
 	local := func(reference string) string {
-		return localLocation(reference, out.URL, req.Host, g.target, g.recorded)
+		return localLocation(reference, out.URL, req.Host, target, to.url)
 	}
 	hints := &httptrace.ClientTrace{Got1xxResponse: func(_ int, h textproto.MIMEHeader) error { // runs before ReverseProxy's
 		if !r.localize(http.Header(h), local) {
@@ -208,9 +239,9 @@ func (r *route) send(req *http.Request, g *grant) (*http.Response, error) {
 		}
 		return nil
 	}}
-	response, err := r.transport.RoundTrip(out.WithContext(httptrace.WithClientTrace(req.Context(), hints)))
+	response, err := transport.RoundTrip(out.WithContext(httptrace.WithClientTrace(req.Context(), hints)))
 	if err != nil {
-		return nil, fmt.Errorf("no response from %s at %s: %w", r.service, g.target, err)
+		return nil, fmt.Errorf("no response from %s at %s: %w", r.service, target, err)
 	}
 	if !r.localize(response.Header, local) {
 		_ = response.Body.Close()

@@ -186,7 +186,7 @@ func (x *process) awaitLogins(ctx context.Context) error {
 	}
 	for _, r := range x.routes {
 		if s := r.session.poll(ctx, false); s.latest != nil {
-			x.log.Info("ready", "service", r.service, "url", r.url(), "to", s.latest.target.String())
+			x.log.Info("ready", "service", r.service, "url", r.url(), "to", r.target(r.session.destination.Load()).String())
 		} else {
 			x.log.Warn("this port does not work yet, and the proxy keeps trying", "service", r.service, "url", r.url(), "error", s.err)
 		}

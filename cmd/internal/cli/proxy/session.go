@@ -26,14 +26,13 @@ type recordError struct{ error }
 
 func isAboutRecord(err error) bool { return errors.As(err, new(recordError)) }
 
-// grant is an access token for one service, and where to send it.
+// grant is an access token for one service.
 type grant struct {
-	header  string
-	value   client.Secret
-	Expires time.Time // named as in client.AccessToken, for tokenSource
-	// target is where requests go. It differs from recorded, the service's url or nil, only with --to.
-	target, recorded *url.URL
-	secret           uint64 // see noting
+	header   string
+	value    client.Secret
+	Expires  time.Time // named as in client.AccessToken, for tokenSource
+	recorded *url.URL  // the service's url at the login, or nil; requests go to the latest destination instead
+	secret   uint64    // see noting
 }
 
 // sameSetup reports whether two tokens come from the same secret, and are sent in the same way.
@@ -41,8 +40,8 @@ func sameSetup(a, b *grant) bool {
 	return a.secret == b.secret && a.header == b.header && reflect.DeepEqual(a.recorded, b.recorded)
 }
 
-// logIn gets an access token for a port's service.
-func (x *process) logIn(ctx context.Context, p port, outlast bool) (*grant, error) {
+// logIn gets an access token for a port's service, and tells s the destination.
+func (x *process) logIn(ctx context.Context, s *tokenSource, p port, outlast bool) (*grant, error) {
 	l, secret := x.login, uint64(0)
 	l.Service, l.Outlast, l.Token = p.service, outlast, noting(l.Token, &secret)
 	token, err := x.jeton.API.Login(ctx, l)
@@ -61,41 +60,50 @@ func (x *process) logIn(ctx context.Context, p port, outlast bool) (*grant, erro
 	if token.TokenHeader != "" {
 		g.header, g.value = http.CanonicalHeaderKey(token.TokenHeader), token.Value
 	}
-	if g.target = cmp.Or(p.to, g.recorded); g.target == nil {
+	target := cmp.Or(p.to, g.recorded)
+	if target == nil {
 		remedy := "ask its owner"
 		if x.me != nil {
 			remedy = "its owner must list one of your roles, which 'jeton whoami' shows, in a rule with people"
 		}
 		return nil, recordError{fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: %s; if only the url is missing, give its address with --to %[1]s=URL", p.service, x.caller(), remedy)}
 	}
-	if err := x.checkEncrypted(g.target); err != nil && p.to == nil {
+	if err := x.checkEncrypted(target); err != nil && p.to == nil {
 		return nil, recordError{err}
-	} else if err != nil {
+	} else if err != nil && token.ServiceRoot == "" { // with a root, --allow-plain-http is the wrong advice
 		return nil, err
+	}
+	if err := s.learn(token.ServiceURL, token.ServiceRoot); err != nil {
+		return nil, recordError{err}
+	}
+	if s.destination.Load().root != "" && target.Scheme != "https" {
+		return nil, recordError{fmt.Errorf("%w: give --to %s an https address", errNeedsHTTPS, p.service)}
 	}
 	return g, nil
 }
 
 // newSession returns the tokenSource of a port.
 func (x *process) newSession(p port) *tokenSource {
+	s := &tokenSource{now: wallClock, log: x.log.With("service", p.service)}
+	s.destination.Store(new(destination))
 	var failure error // of the last login; only one runs at a time
 	login := func(outlast bool) func(context.Context) (*grant, error) {
 		return func(context.Context) (*grant, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), loginTimeout) // a request's context has its trace hooks
 			defer cancel()
 			if outlast && isAboutRecord(failure) { // long-lived tokens that nobody can use would pile up
-				if _, failure = x.logIn(ctx, p, false); failure != nil {
+				if _, failure = x.logIn(ctx, s, p, false); failure != nil {
 					return nil, loginError{failure}
 				}
 			}
-			g, err := x.logIn(ctx, p, outlast)
+			g, err := x.logIn(ctx, s, p, outlast)
 			if failure = err; err != nil {
 				return nil, loginError{err}
 			}
 			return g, nil
 		}
 	}
-	s := &tokenSource{now: wallClock, log: x.log.With("service", p.service), login: login(false)}
+	s.login = login(false)
 	if x.me == nil { // no outage time admits a person
 		s.outlast = login(true)
 	}
@@ -136,13 +144,13 @@ func (s *tokenSource) whyRefused() error {
 
 // recheck logs in ahead of time, which replaces the token if the service's url has changed. Unlike an urgent poll,
 // it does not delay the login that a 401 needs.
-func (s *tokenSource) recheck(ctx context.Context) loginState {
+func (s *tokenSource) recheck(ctx context.Context) {
 	s.mu.Lock()
 	if s.err == nil { // otherwise the next attempt is already scheduled
 		s.due = s.now()
 	}
 	s.mu.Unlock()
-	return s.poll(ctx, false)
+	s.poll(ctx, false)
 }
 
 // loginError means that a request has no token.

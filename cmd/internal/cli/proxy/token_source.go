@@ -49,6 +49,8 @@ type tokenSource struct {
 
 	// admitted is the last token that the service has accepted, and earlier the one before.
 	admitted, earlier atomic.Pointer[grant]
+	// destination is from the latest login that named a url. It is nil if the tokens are not confined to a service.
+	destination atomic.Pointer[destination]
 
 	mu sync.Mutex
 	loginState
