@@ -33,6 +33,9 @@ type GuardOptions struct {
 	Clock func() time.Duration
 	// AccessLog, if set, is called at the end of each request that the Guard has refused or passed on.
 	AccessLog func(*http.Request, Decision)
+	// AutoTLS makes the Guard keep a certificate from the cluster, for the host of the service's url. Give the
+	// server [Guard.GetCertificate]. The Guard is not ready without a valid certificate.
+	AutoTLS bool
 }
 
 // A Guard is an [http.Handler] that passes on only the requests that the rules of one service admit.
@@ -74,12 +77,14 @@ type Guard struct {
 	mu     sync.Mutex
 	state  *guardState
 	leased chan struct{} // is closed and replaced when a lease arrives
+
+	certificate *certificateState // nil without AutoTLS
 }
 
 // GuardStatus is the condition of a [Guard].
 type GuardStatus struct {
 	// Err says why no node accepts the Guard, and is nil if it is ready. Until then it asks about each
-	// request, and cannot keep any open for long.
+	// request, and cannot keep any open for long. With AutoTLS, Err also says why it has no valid certificate.
 	Err error
 	// Node is the address of the node at which it has a session, if any.
 	Node string
@@ -91,6 +96,8 @@ type GuardStatus struct {
 	URL, Upstream string
 	// TokenHeader is the service's token_header, if it has one.
 	TokenHeader string
+	// CertificateExpires is zero unless the Guard has a certificate from the cluster.
+	CertificateExpires time.Time
 
 	Cached int // credentials that it knows
 	Open   int // requests in progress
@@ -137,6 +144,9 @@ func (c *Client) Guard(service string, next http.Handler, options GuardOptions) 
 	if start := time.Now(); g.clock == nil {
 		g.clock = func() time.Duration { return time.Since(start) }
 	}
+	if options.AutoTLS {
+		g.certificate = new(certificateState)
+	}
 	ctx, stop := context.WithCancel(context.Background())
 	g.stop = stop
 	g.spawn(func() { g.connect(ctx) })
@@ -166,7 +176,12 @@ func (g *Guard) step(event func(now instant)) {
 func (g *Guard) Status() GuardStatus {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.state.status(g.now())
+	now := g.now()
+	status := g.state.status(now)
+	if g.certificate != nil {
+		g.certificate.addTo(&status, now)
+	}
+	return status
 }
 
 // BeginShutdown gives up the service's outage time, and tells the cluster that the Guard is shutting down. Call it

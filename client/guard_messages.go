@@ -38,6 +38,19 @@ type leaseRequest struct {
 	Instance string `json:"instance"`
 	About    *about `json:"about,omitempty"`
 	Leaving  bool   `json:"leaving,omitempty"`
+
+	TLS *certificateRequest `json:"tls,omitempty"`
+}
+
+type certificateRequest struct {
+	Key      []byte `json:"key,omitempty"`
+	Replaces bool   `json:"replaces,omitempty"`
+}
+
+type certificateResponse struct {
+	Profile, Refusal string
+	DER              []byte
+	Lifetime         int64 // from this response
 }
 
 type leaseResponse struct {
@@ -53,6 +66,7 @@ type leaseResponse struct {
 	Outage               int64
 	Revocation, Poll     uint64
 	Ticket               string
+	TLS                  *certificateResponse
 }
 
 func (r *leaseResponse) complete() bool {

@@ -23,7 +23,7 @@ var errSilent = fmt.Errorf("the node does not respond: %w", context.DeadlineExce
 func (g *Guard) retryShed(ctx context.Context, node *url.URL, message leaseRequest) (r leaseResponse, asked instant, err error) {
 	for {
 		asked = g.now()
-		r, err = g.exchange(ctx, node, message)
+		r, err = g.exchangeWithCertificate(ctx, node, message)
 		if !isShed(err) || !sleep(ctx, retryPause+rand.N(2*retryPause)) {
 			return r, asked, err
 		}

@@ -97,6 +97,9 @@ var commands = []command{
 
 	{"compare_states", IntegrityLevel, false, func() Command { return new(CompareStates) }},
 	{"repair_member", IntegrityLevel, true, func() Command { return new(RepairMember) }},
+
+	{"create_root_secret", RootsLevel, false, func() Command { return new(CreateRootSecret) }},
+	{"rotate_root_secret", RootsLevel, true, func() Command { return new(RotateRootSecret) }},
 }
 
 var (

@@ -263,6 +263,10 @@ func anyUpkeepCommand() *rapid.Generator[Command] {
 			repair := &RepairMember{Member: Member{ID: anyID.Draw(t, "id"), Key: "key"}, Replaces: anyID.Draw(t, "damaged"), At: anyTime.Draw(t, "at")}
 			return rapid.SampledFrom([]Command{repair, new(CompareStates)}).Draw(t, "command")
 		}
+		if rapid.Bool().Draw(t, "about roots") {
+			secret := Sensitive(anyID.Draw(t, "secret"))
+			return rapid.SampledFrom([]Command{&CreateRootSecret{secret}, &RotateRootSecret{secret}}).Draw(t, "command")
+		}
 		c := &PutAutopilotSettings{
 			Repair:              rapid.Ptr(rapid.SampledFrom([]string{"", "true", "false"}), true).Draw(t, "repair"),
 			CleanupDeadServers:  rapid.Ptr(rapid.SampledFrom([]string{"", "true", "false"}), true).Draw(t, "cleanup"),

@@ -91,7 +91,8 @@ var goldenSnapshots = map[string]func() *snapshot{
 	"testdata/snapshot/v1-withdrawals.txt": goldenWithdrawalsSnapshot,
 	"testdata/snapshot/v1-fleet.txt":       goldenFleetSnapshot,
 	"testdata/snapshot/v1-enrollment.txt":  goldenEnrollmentSnapshot,
-	"testdata/snapshot/v1-integrity.txt":   goldenSnapshot,
+	"testdata/snapshot/v1-integrity.txt":   goldenIntegritySnapshot,
+	"testdata/snapshot/v1-roots.txt":       goldenSnapshot,
 }
 
 // Before the next test, which reads what -update writes here.

@@ -225,6 +225,12 @@ func goldenGivenSnapshotWith(add func(*snapshot)) func() *snapshot {
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenIntegritySnapshot()
+	golden.state.rootSecret = goldenRootSecret
+	return golden
+}
+
+func goldenIntegritySnapshot() *snapshot {
 	golden := goldenEnrollmentSnapshot()
 	addIntegrity(golden)
 	return golden

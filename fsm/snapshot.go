@@ -55,6 +55,8 @@ type line struct {
 
 	Repair *Repair `json:"repair,omitempty"`
 
+	RootSecret Sensitive `json:"root_secret,omitempty"`
+
 	Restored *Restored   `json:"restored,omitempty"`
 	Stage    *stageMeta  `json:"stage,omitempty"`
 	Staged   *Restorable `json:"staged,omitempty"` // part of the Stage before it
@@ -110,6 +112,7 @@ func (s *snapshot) writeLines(out *lineWriter) (int64, error) {
 	writeAll(out, state.guarded, func(r *GuardedService) line { return line{Guarded: r} })
 	writeAll(out, state.enrollments, func(r *EnrollmentString) line { return line{Enrollment: r} })
 	writeAll(out, state.repairs, func(r *Repair) line { return line{Repair: r} })
+	out.line(line{RootSecret: state.rootSecret})
 	out.line(line{Restored: state.restored})
 	if state.stage != nil {
 		out.line(line{Stage: &state.stage.stageMeta})
@@ -339,6 +342,8 @@ func (l *line) into(s *State, m *memory) error {
 		s.enrollments = put(s.enrollments, l.Enrollment)
 	case l.Repair != nil:
 		s.repairs = put(s.repairs, l.Repair)
+	case l.RootSecret != "":
+		s.rootSecret = l.RootSecret
 	case l.Restored != nil:
 		s.restored = l.Restored
 	case l.Stage != nil:

@@ -16,6 +16,7 @@ type State struct {
 
 	cluster    *Cluster
 	ca         *CA
+	rootSecret Sensitive
 	users      *tree[*User]
 	tokens     *tree[PackedToken]
 	imported   *tree[importedKey] // finds tokens by their imported keys

@@ -38,6 +38,7 @@ type standardToken struct {
 	// Service confirms that the token is confined, because an older node ignores that parameter.
 	Service     string `json:"service,omitempty"`
 	ServiceURL  string `json:"service_url,omitempty"`
+	ServiceRoot string `json:"service_root,omitempty"`
 	TokenHeader string `json:"token_header,omitempty"`
 	// IssuedTokenType is for a token exchange: RFC 8693, section 2.2.1.
 	IssuedTokenType string `json:"issued_token_type,omitempty"`
@@ -47,7 +48,7 @@ func standardTokenOf(t security.IssuedToken) standardToken {
 	return standardToken{
 		AccessToken: t.AccessToken, TokenType: "Bearer", ExpiresIn: int64(t.ExpiresIn / time.Second),
 		Scope: t.Scope, Audiences: t.Authentication.Audiences,
-		Service: t.Authentication.Service, ServiceURL: t.ServiceURL, TokenHeader: t.TokenHeader,
+		Service: t.Authentication.Service, ServiceURL: t.ServiceURL, ServiceRoot: t.ServiceRoot, TokenHeader: t.TokenHeader,
 	}
 }
 

@@ -131,6 +131,8 @@ var routes = []route{
 	{methods: "POST", path: "/_jeton/service/:namespace/:name/_explain", handler: (*server).explainService, body: requiredBody, action: resource.Services.Actions().Get, reads: true},
 	{methods: "POST", path: GuardLeaseRoute, handler: (*server).renewGuard, body: requiredBody, guard: true, findOut: findLease},
 	{methods: "POST", path: "/_jeton/service/:namespace/:name/_recheck", handler: (*server).recheck, body: requiredBody, guard: true, reads: true},
+	{methods: "GET", path: "/_jeton/service/:namespace/:name/_root", handler: (*server).serviceRoot},
+	{methods: "POST", path: "/_jeton/service_roots/_rotate", handler: (*server).rotateServiceRoots, revokes: true, findOut: findRoots},
 
 	{methods: "POST", path: tokenServicePath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},
 	{methods: "POST", path: oldTokenPath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},

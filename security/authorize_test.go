@@ -159,6 +159,13 @@ var useCases = []struct {
 		},
 	},
 	{
+		"ServiceRoot", resource.Services.Actions().Get,
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return second(s.ServiceRoot(ctx, who, "shop/orders"))
+		},
+	},
+	{
 		"ListFleet", resource.Services.Actions().Get,
 		[]string{"read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error { return second(s.ListFleet(ctx, who)) },
@@ -746,7 +753,7 @@ var withoutIdentity = map[string]string{
 }
 
 // Operations for which every caller has the privilege, which no privilege grants, or which take what is required.
-var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "ReportProxy", "Addresses", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
+var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "ReportProxy", "RotateServiceRoots", "Addresses", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
 
 // Nothing may be looked at before the identity.
 func TestNoUseCaseForgetsTheCheck(t *testing.T) {

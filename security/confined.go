@@ -1,10 +1,12 @@
 package security
 
 import (
+	"context"
 	"strings"
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/service"
 )
 
 // An access token that is confined to a service passes only that service's rules, so the service cannot
@@ -35,18 +37,29 @@ func (id Identity) mayIntrospect(owner Identity) bool {
 	return owner.Service == "" || id.ServiceAccount && id.Username == owner.Service || id.May(account.ActionPutServiceAccount)
 }
 
-// destination says how to reach the service to which a token is confined, if that admits its owner.
-func (d *directory) destination(state *fsm.State, owner Identity) (url, tokenHeader string) {
-	if p := d.admitting(state, owner); p != nil {
-		return p.URL, p.TokenHeader
+// withDestination adds how to reach the service to which a token is confined, if that admits its owner. A caller must
+// never get the url without the root that goes with it, or it would trust its usual CAs.
+func (o *oauthServer) withDestination(ctx context.Context, t IssuedToken, owner Identity) (IssuedToken, error) {
+	state := o.state.Current()
+	p := o.directory.admitting(state, owner)
+	if p == nil {
+		return t, nil
 	}
-	return "", ""
+	if p.TLS == service.AutoTLS {
+		ca, err := o.proposer.serviceCA(ctx, state, p)
+		if err != nil {
+			return IssuedToken{}, err
+		}
+		t.ServiceRoot = ca.Root()
+	}
+	t.ServiceURL, t.TokenHeader = p.URL, p.TokenHeader
+	return t, nil
 }
 
 // admitting returns the service to which a token is confined, or nil unless that admits its owner.
 func (d *directory) admitting(state *fsm.State, owner Identity) *policy {
 	p := d.policies.named(state, owner.Service)
-	if p == nil || !p.observes() && len(p.Positions(owner.asCaller())) == 0 {
+	if !p.mayAdmit(owner) {
 		return nil
 	}
 	return p

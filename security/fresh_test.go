@@ -63,7 +63,7 @@ var onlyAdd = []fsm.Command{
 	&fsm.BootstrapCluster{}, &fsm.CreateJoinToken{}, &fsm.AdmitMember{}, &fsm.UpdateMember{}, &fsm.CreateServiceToken{},
 	&fsm.CreateOAuthToken{}, &fsm.RefreshOAuthToken{}, &fsm.NoteTokenUses{}, &fsm.PurgeExpired{}, &fsm.SettleSettings{},
 	&fsm.SetMemberVoting{}, &fsm.PutAutopilotSettings{},
-	&fsm.BeginCARotation{}, &fsm.ReleaseCARotation{}, &fsm.SwitchCA{},
+	&fsm.BeginCARotation{}, &fsm.ReleaseCARotation{}, &fsm.SwitchCA{}, &fsm.CreateRootSecret{},
 	&fsm.StageRestore{}, &fsm.DropRestore{}, &fsm.AdmitSeededMember{},
 }
 
@@ -73,7 +73,7 @@ func TestEveryRevocationWaitsForTheBarrier(t *testing.T) {
 		&fsm.PutRole{}, &fsm.DeleteRole{}, &fsm.PutApplicationPrivilege{}, &fsm.DeleteApplicationPrivilege{},
 		&fsm.PutServiceAccount{}, &fsm.DeleteServiceAccount{}, &fsm.InvalidateOAuthToken{}, &fsm.InvalidateOAuthTokens{},
 		&fsm.RemoveMember{}, &fsm.PutSettings{}, &fsm.PutAutopilotSettings{Settings: &fsm.PutSettings{}},
-		&fsm.FinishCARotation{},
+		&fsm.FinishCARotation{}, &fsm.RotateRootSecret{},
 		&fsm.CommitRestore{},
 	}
 	for want, commands := range map[bool][]fsm.Command{true: taking, false: onlyAdd} {

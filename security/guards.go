@@ -73,7 +73,7 @@ const maxGuardName = 100
 func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
 	if r.End { // the session's secret is enough, because the guard's own credential may be revoked
 		s.noteLeaving(name, r)
-		s.fleet.NoteGuard(name, source(ctx), r, who.Username == name)
+		s.fleet.NoteGuard(name, source(ctx), r, who.Username == name, "")
 		return s.outages.Renew(WithRequest(ctx, nil), name, r), nil // deleting a row is this node's change
 	}
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
@@ -82,7 +82,8 @@ func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r l
 	response, err := s.renewSession(ctx, who, name, r)
 	if err == nil && !response.Ended {
 		r.Session = cmp.Or(r.Session, response.Session)
-		s.fleet.NoteGuard(name, source(ctx), r, true)
+		response.TLS = s.certify(ctx, who, name, r)
+		s.fleet.NoteGuard(name, source(ctx), r, true, s.tlsProblem(name, response.TLS))
 	}
 	if r.WantsTicket {
 		response.Ticket = ticketFor(s.state.Current(), name, s.now())

@@ -41,6 +41,8 @@ type IssuedToken struct {
 	Authentication Identity
 	// ServiceURL and TokenHeader are those of the service to which it is confined, if that admits its owner.
 	ServiceURL, TokenHeader string
+	// ServiceRoot is the PEM certificate that verifies that service's guards, if it has automatic TLS.
+	ServiceRoot string
 }
 
 // Format implements fmt.Formatter for every verb; the tokens are left out.
@@ -232,7 +234,7 @@ func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Iden
 	}
 	t := issued(pair, owner, time.Duration(end-record.Created)*time.Millisecond)
 	if owner.Service != "" {
-		t.ServiceURL, t.TokenHeader = o.directory.destination(o.state.Current(), owner)
+		return o.withDestination(ctx, t, owner)
 	}
 	return t, nil
 }

@@ -69,16 +69,16 @@ func (s *Service) confirmedState(ctx context.Context) (confirmed *fsm.State) {
 }
 
 // guardLevel returns the feature level that a guard must know to hold a lease. Rules for people do not raise it,
-// because only nodes apply them.
+// because only nodes apply them. Neither does tls, which only instructs callers.
 func (p *policy) guardLevel() int {
 	known := p.Service
-	known.Allow = map[string]service.Rule{}
+	known.Allow, known.TLS = map[string]service.Rule{}, ""
 	for name, rule := range p.Allow {
 		if rule.People == nil {
 			known.Allow[name] = rule
 		}
 	}
-	if len(known.Allow) == len(p.Allow) {
+	if len(known.Allow) == len(p.Allow) && p.TLS == "" {
 		return p.record.Fields.Level
 	}
 	_, level := resource.Services.Since(0, &known)

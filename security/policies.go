@@ -1,11 +1,15 @@
 package security
 
 import (
+	"net/url"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
+	"jeton/security/internal/serviceca"
 	"jeton/security/internal/stored"
 	"jeton/security/internal/trustindex"
 	"jeton/security/service"
@@ -17,6 +21,8 @@ type policy struct {
 	record *fsm.Record
 	// callers has one condition, which holds for every caller that some rule may admit.
 	callers []GatewayCondition
+	// ca caches the result of proposer.serviceCA.
+	ca atomic.Pointer[serviceca.CA]
 }
 
 func newPolicy(record *fsm.Record) *policy {
@@ -33,7 +39,7 @@ func newPolicy(record *fsm.Record) *policy {
 		}
 	}
 	slices.Sort(callers)
-	return &policy{service.Compile(*settings), record, []GatewayCondition{{trustindex.KindAny, slices.Compact(callers)}}}
+	return &policy{Policy: service.Compile(*settings), record: record, callers: []GatewayCondition{{trustindex.KindAny, slices.Compact(callers)}}}
 }
 
 // requirement returns what chooses among the trusts that a JWT matches. p may be nil.
@@ -46,6 +52,17 @@ func (p *policy) requirement() GatewayRequirement {
 
 // observes reports whether the service is in mode observe. p may be nil.
 func (p *policy) observes() bool { return p != nil && p.Mode == service.Observe }
+
+// mayAdmit reports whether some request of the caller can pass. p may be nil.
+func (p *policy) mayAdmit(who Identity) bool {
+	return p != nil && (p.observes() || len(p.Positions(who.asCaller())) > 0)
+}
+
+// host returns the host of the service's url, as a certificate names it.
+func (p *policy) host() string {
+	u, _ := url.Parse(p.URL) // it was checked before it was stored
+	return strings.TrimSuffix(strings.ToLower(u.Hostname()), ".")
+}
 
 // policyCache caches the policies of the node's current services. A service's charge against its budget
 // includes its policy, so the cache needs no bound of its own. Records never change, so it is never outdated.

@@ -24,6 +24,7 @@ import (
 	"jeton/security/internal/lastuse"
 	"jeton/security/internal/oauthledger"
 	"jeton/security/internal/replica"
+	"jeton/security/internal/serviceca"
 	"jeton/security/internal/slowhash"
 	"jeton/security/internal/trustindex"
 	"jeton/security/rolefile"
@@ -101,6 +102,7 @@ type Service struct {
 	outages       *outage.Keeper
 	fleet         *jetonfleet.Keeper
 	openTokens    openTokens
+	signatures    serviceca.Limiter
 	fileComparer  filecompare.Comparer
 	guardUses     *guarduses.Log
 	expiredUses   lastuse.Expired

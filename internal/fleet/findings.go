@@ -124,6 +124,10 @@ func findingAbout(trouble string, group []Instance, missingNodes []string, now t
 	case trouble == NotAdmitted:
 		return Finding{Remedy: command("jeton service show", first.Service), Text: who + " cannot call " + first.Service +
 			", which does not exist, has no usable url, or has no rule for that account; its owner can check that with"}
+	case trouble == NoCertificate:
+		return Finding{Text: who + " cannot get a new certificate, and callers refuse a guard without a valid certificate; its log says what to do"}
+	case trouble == NoAutoTLS:
+		return Finding{Text: "callers refuse " + who + ", because the service has tls: auto; restart that guard with --tls auto, or stop it"}
 	case trouble == NotRenewing:
 		return Finding{Text: who + " cannot renew its token, and will fail when that expires; its log says what to do"}
 	}

@@ -42,7 +42,7 @@ func TestTeamsThatFloodTheListPushOutOnlyThemselves(t *testing.T) {
 	for i := range maxListed/maxOfBudget + 1 {
 		teams.Go(func() { flood(k, fmt.Sprint("greedy", i), false) })
 	}
-	teams.Go(func() { k.NoteGuard("shop/orders", "", lending.Request{Instance: "a", Session: "s"}, true) })
+	teams.Go(func() { k.NoteGuard("shop/orders", "", lending.Request{Instance: "a", Session: "s"}, true, "") })
 	teams.Go(func() { listOf(k) })
 	teams.Go(k.expire)
 	teams.Wait()
@@ -72,9 +72,9 @@ func TestFinishedJobsMakeRoomForRunningOnes(t *testing.T) {
 func TestALateReportDoesNotUndoAShutdown(t *testing.T) {
 	k := alone()
 	for _, leaving := range []bool{false, true, false} {
-		k.NoteGuard("shop/orders", "", lending.Request{Instance: "a", Leaving: leaving}, true)
+		k.NoteGuard("shop/orders", "", lending.Request{Instance: "a", Leaving: leaving}, true, "")
 	}
-	k.NoteGuard("shop/orders", "", lending.Request{Instance: "unauthenticated", End: true}, false)
+	k.NoteGuard("shop/orders", "", lending.Request{Instance: "unauthenticated", End: true}, false, "")
 	if got := listOf(k).Instances; len(got) != 0 {
 		t.Errorf("the list has %+v", got)
 	}

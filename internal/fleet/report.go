@@ -22,6 +22,7 @@ const (
 	TrustsPrevious, TrustsCurrent, TrustsNext = "previous", "current", "next"
 	TrustsOther, TrustsUnknown                = "other", "unknown"
 	NotAdmitted, NotRenewing, Failing         = "not_admitted", "not_renewing", "failing"
+	NoCertificate, NoAutoTLS                  = "no_certificate", "no_auto_tls"
 )
 
 const (
@@ -128,13 +129,14 @@ func published(state *fsm.State, stated []string) string {
 	return strings.Join(addresses, ",")
 }
 
-// NoteGuard records a guard's request, whose Session is also set if it has just opened that.
-func (k *Keeper) NoteGuard(service, address string, r lending.Request, authenticated bool) {
+// NoteGuard records a guard's request, whose Session is also set if it has just opened that. problem is what the
+// node has found wrong with the guard, or "".
+func (k *Keeper) NoteGuard(service, address string, r lending.Request, authenticated bool, problem string) {
 	if r.Instance == "" && r.Session == "" {
 		return
 	}
 	service = strings.Clone(service)
-	contact := Process{ID: GuardID(service, r.Instance, r.Session), Kind: Guard, Account: service, Address: address, Ports: map[string]string{service: ""}}
+	contact := Process{ID: GuardID(service, r.Instance, r.Session), Kind: Guard, Account: service, Address: address, Ports: map[string]string{service: problem}}
 	// A guard of an earlier release does not say that it is leaving. It also ends its session if it is refused.
 	left := r.Leaving || r.End && r.Instance == "" && authenticated
 	describe, changed := k.describe(r.Name, r.About), false
@@ -142,6 +144,9 @@ func (k *Keeper) NoteGuard(service, address string, r lending.Request, authentic
 		changed = left || p.Session == ""
 		if describe(p); r.Session != "" {
 			p.Session = outage.SessionDigest(r.Session)
+		}
+		if !r.End { // a last message does not show the problem
+			p.Ports = contact.Ports
 		}
 		p.Left = left
 	})

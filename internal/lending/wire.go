@@ -43,6 +43,8 @@ type Request struct {
 	About *About `json:"about"`
 	// Leaving says that the guard is shutting down, and uses no outage time from now on.
 	Leaving bool `json:"leaving"`
+	// TLS is set by a guard that uses automatic TLS, in every request without End.
+	TLS *CertificateRequest `json:"tls"`
 
 	// Waited is for how long the node has held the request before it gave it to the Lender. No guard can state it.
 	Waited time.Duration `json:"-"`
@@ -86,6 +88,25 @@ type Response struct {
 	Poll uint64 `json:"poll,omitempty"`
 	// Ticket makes any node answer the guard's checks with a Decision.
 	Ticket string `json:"ticket,omitempty"`
+	// TLS responds to the request's TLS, unless the session has Ended.
+	TLS *Certificate `json:"tls,omitempty"`
+}
+
+// CertificateRequest asks for a certificate. Without a Key, it only asks for the Profile.
+type CertificateRequest struct {
+	Key []byte `json:"key"` // public, in PKIX form
+	// Replaces says that the guard's present certificate is still valid.
+	Replaces bool `json:"replaces"`
+}
+
+// Certificate responds to a CertificateRequest.
+type Certificate struct {
+	// Profile stands for the root, the host and the lifetime. A guard whose certificate has a different profile
+	// replaces that certificate.
+	Profile  string `json:"profile,omitempty"`
+	DER      []byte `json:"der,omitempty"`
+	Lifetime int64  `json:"lifetime,omitempty"` // from this response
+	Refusal  string `json:"refusal,omitempty"`  // why the other fields are empty
 }
 
 // Decision explains the answer to a check. Its fields are those of a service's callers.

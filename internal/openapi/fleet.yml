@@ -98,7 +98,7 @@ components:
         version: {type: string}
         last_contact: {$ref: UnixMillis, description: Missing if no node remembers it.}
         trusts: {type: string, enum: [previous, current, next, other, unknown], description: "The newest of the cluster's CAs that it trusts, or `other` if it needs none."}
-        problem: {type: string, enum: [not_admitted, not_renewing, failing]}
+        problem: {type: string, enum: [not_admitted, not_renewing, no_certificate, no_auto_tls, failing]}
         node_addresses: {type: string, description: "The members' published addresses that it knows, separated by commas."}
         last_guard: {type: boolean, description: The guard's service has no other.}
         earlier_session: {type: boolean, description: "This is a session that a guard has replaced but not released. The guard has a different `id`."}

@@ -38,6 +38,12 @@ paths:
             end: {type: boolean, description: The guard has given up its lease and all of its loans.}
             floor: &floor {type: integer, format: int64, description: "The latest `revocation` that the guard has learned of. Without it, a node answers only with a lease."}
             forget: {$ref: Strings, description: Sessions whose callers the guard no longer admits in an outage.}
+            tls:
+              type: object
+              description: Sent by a guard with automatic TLS.
+              properties:
+                key: {type: string, format: byte, description: "A P-256 public key in PKIX form, if the guard wants a certificate."}
+                replaces: {type: boolean, description: The guard's present certificate is still valid.}
             polled: {type: integer, format: int64, description: "The latest `poll`, once all uses are reported."}
             unreported: {type: integer, format: int64, description: Admitted requests that no report may have.}
             unreported_age: {type: integer, format: int64, description: Milliseconds since the first of them.}
@@ -82,6 +88,31 @@ paths:
               requests: {type: array, items: {$ref: GuardYes}}
               undecided: {type: array, description: The positions of the requests about which the node cannot decide., items: {type: integer}}
 
+  /_jeton/service/{namespace}/{name}/_root:
+    parameters: *service
+    get:
+      operationId: getServiceRoot
+      summary: Get the root certificate of a service
+      description: >-
+        It verifies the service's guards that use automatic TLS. The service's team, its own account and the
+        accounts that it admits need no privilege.
+      x-privileges: [read_security]
+      responses:
+        "200":
+          description: The root.
+          schema:
+            type: object
+            required: [root]
+            properties:
+              root: {type: string, description: A PEM certificate.}
+  /_jeton/service_roots/_rotate:
+    post:
+      operationId: rotateServiceRoots
+      summary: Replace the root certificates of all services
+      description: There is no overlap, so a call can fail until its guard and its caller have reached a node.
+      x-privileges: [manage, manage_security]
+      responses:
+        "200": {description: Every login now has the new root., schema: {$ref: Acknowledged}}
 components:
   schemas:
     Guards:
@@ -132,6 +163,14 @@ components:
         poll: {type: integer, format: int64, description: Asks the guard to report all its uses at once.}
         ticket: {type: string, description: Makes nodes explain their answers to the guard's checks.}
         forgotten: {type: boolean, description: The cluster has forgotten the sessions in `forget`.}
+        tls:
+          type: object
+          description: Responds to the request's `tls`.
+          properties:
+            profile: {type: string, description: A guard whose certificate has a different profile replaces that certificate.}
+            der: {type: string, format: byte, description: The certificate for the request's key.}
+            lifetime: {type: integer, format: int64, description: Milliseconds until the certificate expires.}
+            refusal: {type: string, description: Why the node issues no certificate.}
     GuardTerms:
       type: object
       description: What a guard knows about its service. The terms hold for a whole session.

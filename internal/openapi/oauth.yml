@@ -164,6 +164,7 @@ components:
         aud: {type: array, items: {type: string}, description: The services to which the token is bound.}
         service: {type: string, description: "The service to which the token is confined. If it is absent, the token is not."}
         service_url: {type: string, description: "That service's `url`, if it admits the account."}
+        service_root: {type: string, description: "With `service_url`, if the service has `tls: auto`. Trust only this PEM certificate there."}
         token_header: {type: string, description: "That service's `token_header`, if it admits the account."}
         issued_token_type: {type: string, description: Only for a token exchange.}
     Introspection:

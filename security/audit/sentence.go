@@ -212,6 +212,8 @@ var deeds = map[string]string{
 	"release_ca_rotation": "released the rotation of the CA",
 	"switch_ca":           "switched to the new CA",
 	"finish_ca_rotation":  "finished rotating the CA",
+
+	"rotate_service_roots": "replaced the root certificates of all services",
 }
 
 // deed is the predicate of a change.

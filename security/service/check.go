@@ -52,12 +52,24 @@ func (s Service) CheckForm(string) (faults []string) {
 	if _, valid := ParseOutage(s.Outage); !valid {
 		faults = append(faults, "[outage] must be a time from 0 to 24h, as a whole number with a unit, such as 90s or 1h")
 	}
+	faults = append(faults, s.checkTLS()...)
 	faults = append(faults, s.checkCredential()...)
 	faults = append(faults, checkValues("[public]", s.Public, checkPath, spelling.Path)...)
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
 		faults = append(faults, s.Allow[name].check(name)...)
 	}
 	return faults[:min(len(faults), maxFaults)]
+}
+
+func (s Service) checkTLS() (faults []string) {
+	switch {
+	case s.TLS == "":
+	case s.TLS != AutoTLS:
+		return []string{"[tls] must be " + AutoTLS + "; leave it out or empty if the service has its own certificate, or none"}
+	case !strings.HasPrefix(NormalURL(s.URL), "https:"):
+		return []string{"[tls] needs a [url] that begins with https, such as https://orders.example:8443"}
+	}
+	return nil
 }
 
 // checkCredential checks the keys that say how callers send their credential. It does not repeat their

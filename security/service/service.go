@@ -7,6 +7,8 @@ type Service struct {
 	Description string `json:"description,omitempty"`
 	// URL is where callers reach the service. It is also its OAuth audience.
 	URL string `json:"url,omitempty"`
+	// TLS is AutoTLS if callers trust only the certificates that the cluster issues to the service's guards.
+	TLS string `json:"tls,omitempty"`
 	// Upstream is where a gateway sends the requests that may pass.
 	Upstream string `json:"upstream,omitempty"`
 	Mode     string `json:"mode"` // Enforce or Observe
@@ -33,6 +35,9 @@ const (
 	// Observe refuses nobody, and records whom Enforce would refuse.
 	Observe = "observe"
 )
+
+// AutoTLS is the only value of a Service's TLS.
+const AutoTLS = "auto"
 
 // Rule admits a request if every list that is given has a value that matches. A rule with People admits only
 // people, and any other admits only service accounts.

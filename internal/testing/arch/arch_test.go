@@ -108,7 +108,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/text/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/text/timevalue", "internal/text/wildcard", "cluster/peer", "internal/text/shell", "security/trust", "security/workload", "internal/lending", "internal/outage", "internal/fleet"},
+		ours:    []string{"internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/text/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/serviceca", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/text/timevalue", "internal/text/wildcard", "cluster/peer", "internal/text/shell", "security/trust", "security/workload", "internal/lending", "internal/outage", "internal/fleet"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
@@ -176,6 +176,10 @@ var rules = []rule{
 	{
 		pkg:  "security/internal/calls",
 		ours: []string{"fsm", "internal/budget", "internal/clustersettings", "internal/person", "internal/text/wildcard", "security/keyfile", "security/service"},
+	},
+	{
+		pkg:  "security/internal/serviceca",
+		ours: []string{"fsm"},
 	},
 	{
 		pkg:  "security/internal/rolecache",

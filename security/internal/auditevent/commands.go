@@ -24,7 +24,7 @@ func is(name string, value any) audit.Field { return audit.Field{Name: name, Val
 // that no node proposes.
 func ChangeBy(c fsm.Command) audit.Change {
 	switch c := c.(type) {
-	case *fsm.NoteTokenUses, *fsm.RecordCalls, *fsm.PruneCalls, *fsm.RewindTimes, *fsm.NoteOutages, *fsm.MarkGuarded, *fsm.NoteIssuerFetch, *fsm.PurgeExpired, *fsm.SettleSettings, *fsm.StageRestore, *fsm.DropRestore, *fsm.RecoverCluster, *fsm.CompareStates:
+	case *fsm.NoteTokenUses, *fsm.RecordCalls, *fsm.PruneCalls, *fsm.RewindTimes, *fsm.NoteOutages, *fsm.MarkGuarded, *fsm.NoteIssuerFetch, *fsm.PurgeExpired, *fsm.SettleSettings, *fsm.StageRestore, *fsm.DropRestore, *fsm.RecoverCluster, *fsm.CompareStates, *fsm.CreateRootSecret:
 		return audit.Change{}
 
 	case *fsm.CreateServiceToken:
@@ -161,6 +161,8 @@ func changeOfCluster(c fsm.Command) audit.Change {
 		return changed("switch_ca", "change.ca", is("fingerprint", c.Fingerprint))
 	case *fsm.FinishCARotation:
 		return changed("finish_ca_rotation", "change.ca", is("fingerprint", c.Fingerprint))
+	case *fsm.RotateRootSecret:
+		return changed("rotate_service_roots", "change.service_roots")
 	}
 	return changed(fsm.NameOf(c), "change") // better than no event
 }

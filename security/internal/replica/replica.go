@@ -45,6 +45,11 @@ func (r *Replica) Decide(ctx context.Context, look func(*fsm.State) (bool, error
 	return r.decideFrom(ctx, r, look)
 }
 
+// DecideHow is Decide for a caller that must know what has vouched for the state.
+func (r *Replica) DecideHow(ctx context.Context, look func(*fsm.State) (bool, error)) (freshness.Read, error) {
+	return freshness.Decide(ctx, forRequest(ctx, r), func(v view) (bool, error) { return look(v.State) })
+}
+
 func (r *Replica) decideFrom(ctx context.Context, from freshness.Source[view], look func(*fsm.State) (bool, error)) error {
 	read, err := freshness.Decide(ctx, forRequest(ctx, from), func(v view) (bool, error) { return look(v.State) })
 	if err == nil {

@@ -21,6 +21,9 @@ func (g *process) adminHandler() http.Handler {
 		if s.Outage > 0 {
 			fmt.Fprintf(w, outageMetric, g.service, s.Outage.Seconds())
 		}
+		if !s.CertificateExpires.IsZero() {
+			fmt.Fprintf(w, certificateMetric, s.CertificateExpires.Unix())
+		}
 	})
 	return mux
 }
@@ -29,6 +32,11 @@ func (g *process) adminHandler() http.Handler {
 const outageMetric = `# HELP jeton_outage_remaining_seconds The time that is left while a service runs on its outage time.
 # TYPE jeton_outage_remaining_seconds gauge
 jeton_outage_remaining_seconds{service=%q,at="guard"} %.0f
+`
+
+const certificateMetric = `# HELP jeton_guard_certificate_expiry_timestamp_seconds When the certificate of --tls auto expires.
+# TYPE jeton_guard_certificate_expiry_timestamp_seconds gauge
+jeton_guard_certificate_expiry_timestamp_seconds %d
 `
 
 const metrics = `# HELP jeton_guard_ready Whether /readyz succeeds.

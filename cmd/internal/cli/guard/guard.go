@@ -15,6 +15,7 @@ import (
 	"jeton/cmd/internal/cli/identity"
 	"jeton/cmd/internal/forward"
 	"jeton/internal/text/shell"
+	"jeton/security/service"
 )
 
 type options struct {
@@ -26,6 +27,7 @@ type options struct {
 	upstream            string
 	upstreamCA          string
 	trusted             cli.TrustedProxies
+	tls                 string
 	tlsCert, tlsKey     string
 	accessLog           string
 }
@@ -46,6 +48,9 @@ refuses its first login. If no node can be reached, it answers 503 and keeps try
 It renews a renewable token in --token-file by itself. With --identity, it also follows
 a rotation of the cluster's CA, and the replacement of its nodes.
 
+With --tls auto, it gets its certificate from the cluster, and keeps the key in memory.
+Callers trust that certificate if the service has --tls auto too.
+
 After SIGINT or SIGTERM, open requests have ten seconds to finish. SIGHUP reopens
 the access log.`,
 		Example: `  jeton account create shop/orders
@@ -61,6 +66,10 @@ the access log.`,
 				return cli.UsageErrorf("--listen is missing: give a port such as 8000, or 0.0.0.0:8000 for callers on other machines")
 			case strings.TrimSuffix(o.upstream, "/") == "http://"+string(o.listen):
 				return cli.UsageErrorf("--upstream is the guard's own address: give that of the service")
+			case o.tls != "" && o.tls != service.AutoTLS:
+				return cli.UsageErrorf("--tls must be auto; for your own certificate, give --tls-cert and --tls-key instead")
+			case o.tls != "" && (o.tlsCert != "" || o.tlsKey != ""):
+				return cli.UsageErrorf("--tls auto gets its certificate from the cluster: leave out --tls-cert and --tls-key")
 			case (o.tlsCert == "") != (o.tlsKey == ""):
 				return cli.UsageErrorf("give both --tls-cert and --tls-key, or neither")
 			}
@@ -81,6 +90,7 @@ the access log.`,
 	flags.StringVar(&o.upstream, "upstream", "", "`URL` of the service, or unix:PATH (default: the upstream of its record)")
 	flags.StringVar(&o.upstreamCA, "upstream-cacert", "", "`file` with the CAs of an https service, instead of the system's; read again when it changes")
 	o.trusted.Register(flags)
+	flags.StringVar(&o.tls, "tls", "", "with `auto`, serve --listen with a certificate from the cluster, for the host of the service's url")
 	flags.StringVar(&o.tlsCert, "tls-cert", "", "`file` with the certificate for --listen, read again when it changes")
 	flags.StringVar(&o.tlsKey, "tls-key", "", "`file` with the certificate's key")
 	flags.StringVar(&o.accessLog, "access-log", "", "append a line of JSON for each request to this `file`, - for stdout")

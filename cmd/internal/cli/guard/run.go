@@ -67,20 +67,22 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	}
 	go g.reopenLog(ctx, hangups, accessLog)
 	g.entrance = newEntrance(g.guard, o.trusted, accessLog)
-	server, scheme := newServer(g.entrance, g.log), "http://"
-	if o.tlsCert != "" {
-		var stop func()
-		if server.TLSConfig, stop, err = followCertificate(p.Machine, o.tlsCert, o.tlsKey, g.log); err != nil {
-			return err
-		}
-		defer stop()
-		scheme = "https://"
+	server := newServer(g.entrance, g.log)
+	var stopTLS func()
+	if server.TLSConfig, stopTLS, err = g.listenerTLS(p.Machine); err != nil {
+		return err
 	}
+	defer stopTLS()
 	listening, err := serve(p.Machine, server, o.listen, o.trusted)
 	if err != nil {
 		return fmt.Errorf("--listen: %w", err)
 	}
 	defer server.Close()
+	scheme := "https://"
+	if server.TLSConfig == nil {
+		scheme = "http://"
+		g.warnAboutPlainHTTP(listening)
+	}
 	if o.adminListen != "" {
 		admin := newServer(g.adminHandler(), g.log)
 		if _, err := serve(p.Machine, admin, o.adminListen, nil); err != nil {
@@ -112,6 +114,7 @@ func (g *process) connect(ctx context.Context, p *cli.Program) error {
 	host, _ := os.Hostname()
 	_, port, _ := net.SplitHostPort(string(g.listen))
 	options := client.GuardOptions{Name: host + ":" + port, Version: p.Version, Problem: keeper.FleetProblem, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes}), Clock: p.Machine.Clock}
+	options.AutoTLS = g.tls != ""
 	if g.accessLog != "" {
 		options.AccessLog = func(r *http.Request, d client.Decision) { exchangeOf(r).decision = &d }
 	}
@@ -183,7 +186,7 @@ func (g *process) unready() error {
 	case g.stopping.Load():
 		return errors.New("the guard is stopping")
 	case !g.started.Load() || g.guard.Status().Err != nil:
-		return errors.New("no node accepts the guard; its log says why")
+		return errors.New("no node accepts the guard, or it lacks its certificate; its log says why")
 	}
 	return nil
 }

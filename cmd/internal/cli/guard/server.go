@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -17,7 +16,6 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/forward"
 	"jeton/internal/system/connlimit"
-	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
 )
 
@@ -111,34 +109,3 @@ func (c *conn) CloseWrite() error { return c.Conn.(interface{ CloseWrite() error
 
 // NetConn lets the Guard reset a hijacked connection.
 func (c *conn) NetConn() net.Conn { return c.socket }
-
-// followCertificate loads a certificate, and loads it again whenever one of its files changes.
-func followCertificate(on machine.Machine, certFile, keyFile string, log *slog.Logger) (config *tls.Config, stop func(), err error) {
-	var current atomic.Pointer[tls.Certificate]
-	load := func() error {
-		certificate, certErr := localfile.ReadPEM(certFile)
-		key, keyErr := localfile.ReadPEM(keyFile)
-		if err := errors.Join(certErr, keyErr); err != nil {
-			return err
-		}
-		pair, err := tls.X509KeyPair(certificate, key)
-		if err == nil {
-			current.Store(&pair)
-		}
-		return err
-	}
-	if err := load(); err != nil {
-		return nil, nil, fmt.Errorf("--tls-cert and --tls-key: %w", err)
-	}
-	reload := func([]byte) {
-		if err := load(); err != nil {
-			log.Warn("the previous certificate stays in use until --tls-cert and --tls-key are a valid pair", "error", err)
-		}
-	}
-	certificates, keys := localfile.Follow(on, certFile, log, reload), localfile.Follow(on, keyFile, log, reload)
-	config = &tls.Config{
-		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return current.Load(), nil },
-		NextProtos:     []string{"h2", "http/1.1"},
-	}
-	return config, func() { certificates.Close(); keys.Close() }, nil
-}

@@ -41,6 +41,8 @@ If the service checks its callers' keys itself, add --forward-keys to the first 
 		serviceCallersCommand(g),
 		serviceSuggestCommand(g),
 		serviceExplainCommand(g),
+		serviceCertCommand(g),
+		serviceRotateRootsCommand(g),
 		g.asking(g.delete("", func(ctx context.Context, c *cli.Client, name string, force bool) error {
 			if err := g.confirmChange(ctx, c, name, nil); err != nil {
 				return err

@@ -1,0 +1,63 @@
+package guard
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"sync/atomic"
+
+	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
+)
+
+// listenerTLS returns the TLS configuration of --listen, which is nil for plain HTTP.
+func (g *process) listenerTLS(on machine.Machine) (config *tls.Config, stop func(), err error) {
+	if g.tlsCert != "" {
+		return followCertificate(on, g.tlsCert, g.tlsKey, g.log)
+	}
+	if g.tls != "" {
+		config = servingTLS(g.guard.GetCertificate)
+	}
+	return config, func() {}, nil
+}
+
+func servingTLS(certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)) *tls.Config {
+	return &tls.Config{GetCertificate: certificate, NextProtos: []string{"h2", "http/1.1"}}
+}
+
+// warnAboutPlainHTTP takes the address on which the guard really listens, because --listen may have a name.
+func (g *process) warnAboutPlainHTTP(listening string) {
+	if at, _ := netip.ParseAddrPort(listening); !at.Addr().IsLoopback() {
+		g.log.Warn("this guard listens beyond loopback without TLS, so tokens cross the network in plain text; add --tls auto, or --tls-cert and --tls-key", "address", listening)
+	}
+}
+
+// followCertificate loads a certificate, and loads it again whenever one of its files changes.
+func followCertificate(on machine.Machine, certFile, keyFile string, log *slog.Logger) (config *tls.Config, stop func(), err error) {
+	var current atomic.Pointer[tls.Certificate]
+	load := func() error {
+		certificate, certErr := localfile.ReadPEM(certFile)
+		key, keyErr := localfile.ReadPEM(keyFile)
+		if err := errors.Join(certErr, keyErr); err != nil {
+			return err
+		}
+		pair, err := tls.X509KeyPair(certificate, key)
+		if err == nil {
+			current.Store(&pair)
+		}
+		return err
+	}
+	if err := load(); err != nil {
+		return nil, nil, fmt.Errorf("--tls-cert and --tls-key: %w", err)
+	}
+	reload := func([]byte) {
+		if err := load(); err != nil {
+			log.Warn("the previous certificate stays in use until --tls-cert and --tls-key are a valid pair", "error", err)
+		}
+	}
+	certificates, keys := localfile.Follow(on, certFile, log, reload), localfile.Follow(on, keyFile, log, reload)
+	config = servingTLS(func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return current.Load(), nil })
+	return config, func() { certificates.Close(); keys.Close() }, nil
+}

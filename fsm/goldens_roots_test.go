@@ -1,0 +1,8 @@
+package fsm
+
+const goldenRootSecret = "VQ4XK7ZD2M5RJ3WN6TBAYHCEGL"
+
+func init() {
+	goldenProposals["create_root_secret"] = Proposal{ID: "9f1c1501", Seen: 1501, Command: &CreateRootSecret{Secret: goldenRootSecret}}
+	goldenProposals["rotate_root_secret"] = Proposal{ID: "9f1c1502", Seen: 1501, Command: &RotateRootSecret{Secret: goldenRootSecret}}
+}

@@ -1,0 +1,34 @@
+package fsm
+
+// RootsLevel is the feature level of automatic TLS.
+const RootsLevel = 15
+
+// RootSecret returns the secret from which nodes derive the root certificate of each service, or "" before it is
+// first needed. Backups leave it out, because whoever has the secret can pose as any service.
+func (s *State) RootSecret() Sensitive { return s.rootSecret }
+
+// CreateRootSecret stores the first RootSecret. Several nodes may propose a secret at once, and the first wins.
+type CreateRootSecret struct {
+	Secret Sensitive `json:"secret"`
+}
+
+func (c *CreateRootSecret) apply(next *State) Code {
+	if next.rootSecret != "" {
+		return Exists
+	}
+	next.rootSecret = c.Secret
+	return OK
+}
+
+// RotateRootSecret replaces the RootSecret, and with it the roots of all services.
+type RotateRootSecret struct {
+	Secret Sensitive `json:"secret"`
+}
+
+func (c *RotateRootSecret) apply(next *State) Code {
+	if next.rootSecret == c.Secret {
+		return Unchanged
+	}
+	next.rootSecret = c.Secret
+	return OK
+}

@@ -1,0 +1,14 @@
+package httpapi
+
+import "context"
+
+const findRoots = "send the same request again: it is safe, and replaces the roots once more"
+
+func (s *server) serviceRoot(ctx context.Context, r *request) (answer, error) {
+	root, err := s.security.ServiceRoot(ctx, r.who, guardedService(r))
+	return ok(object{{"root", root}}), err
+}
+
+func (s *server) rotateServiceRoots(ctx context.Context, r *request) (answer, error) {
+	return ok(acknowledged{true}), s.security.RotateServiceRoots(ctx, r.who)
+}

@@ -1,0 +1,137 @@
+package security
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"jeton/fsm"
+	jetonfleet "jeton/internal/fleet"
+	"jeton/internal/freshness"
+	"jeton/internal/lending"
+	"jeton/security/internal/serviceca"
+	"jeton/security/service"
+)
+
+const (
+	// certificateLife is added to the service's outage time. Guards replace their certificates every ten minutes,
+	// and the rest is a margin for clocks and for failed replacements.
+	certificateLife = time.Hour
+	// certificateTimeout bounds how long a certificate delays the lease with which it is sent.
+	certificateTimeout = time.Second
+)
+
+// Why a guard gets no certificate. The guard logs these messages.
+var (
+	errNoHost        = errors.New("the service has no url, whose host the certificate must name: an administrator sets it with `jeton service update --service-url`")
+	errNoRootsLevel  = errors.New("the cluster cannot issue certificates yet: upgrade all of its nodes, and remove their setting node.max_feature_level")
+	errNoSigningTime = errors.New("the node cannot reach a majority, so it signs only for a guard without a certificate, and only within the service's outage time")
+	errGuardRevoked  = errors.New("the guard's credential is no longer valid")
+	errManySigned    = errors.New("the guards of this namespace request more certificates than a node signs for it")
+)
+
+// certify responds to the TLS part of an authorized guard's request. It returns nil if the request has no such part.
+// A refusal is no error, because the guard still needs its lease.
+func (s *Service) certify(ctx context.Context, who Identity, name string, r lending.Request) *lending.Certificate {
+	if r.TLS == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, certificateTimeout)
+	defer cancel()
+	var (
+		response lending.Certificate
+		err      error
+	)
+	if r.TLS.Key == nil {
+		var current certificateProfile
+		if current, err = s.certificateProfile(ctx, s.state.Current(), name); err == nil {
+			response.Profile = current.String()
+		}
+	} else {
+		response, err = s.signCertificate(s.withOutage(ctx, name, floorOf(r.Floor)), who, name, r.TLS)
+	}
+	if err != nil {
+		return &lending.Certificate{Refusal: err.Error()}
+	}
+	return &response
+}
+
+// certificateProfile is everything that the state decides about a guard's certificate. The guard chooses only the key.
+type certificateProfile struct {
+	ca       *serviceca.CA
+	host     string
+	lifetime time.Duration
+}
+
+// String returns lending.Certificate.Profile.
+func (p certificateProfile) String() string {
+	return fmt.Sprintf("%s %s %s", p.ca.ID(), p.host, p.lifetime)
+}
+
+func (s *Service) certificateProfile(ctx context.Context, state *fsm.State, name string) (certificateProfile, error) {
+	p := s.directory.policies.named(state, name)
+	switch {
+	case state.Level() < fsm.RootsLevel: // a proposal would ask all members for their levels, with each renewal
+		return certificateProfile{}, errNoRootsLevel
+	case p == nil || p.URL == "":
+		return certificateProfile{}, errNoHost
+	}
+	ca, err := s.proposer.serviceCA(ctx, state, p)
+	return certificateProfile{ca, p.host(), certificateLife + time.Duration(p.record.Outage)*time.Millisecond}, err
+}
+
+func (s *Service) signCertificate(ctx context.Context, who Identity, name string, r *lending.CertificateRequest) (lending.Certificate, error) {
+	key, err := serviceca.ParseKey(r.Key)
+	if err != nil {
+		return lending.Certificate{}, err
+	}
+	state, outageLeft, err := s.stateForSigning(ctx, who, name, r.Replaces)
+	if err != nil {
+		return lending.Certificate{}, err
+	}
+	profile, err := s.certificateProfile(ctx, state, name)
+	if err != nil {
+		return lending.Certificate{}, err
+	}
+	if !s.signatures.Allow(s.budgetOf(state, name)) {
+		return lending.Certificate{}, errManySigned
+	}
+	if outageLeft > 0 { // the profile then differs from the usual profile, so the guard replaces this certificate soon
+		profile.lifetime = outageLeft
+	}
+	der, err := profile.ca.Sign(key, profile.host, s.now(), profile.lifetime)
+	return lending.Certificate{Profile: profile.String(), DER: der, Lifetime: profile.lifetime.Milliseconds()}, err
+}
+
+// stateForSigning returns a state in which the guard's credential is valid. A request can be delayed, so without this
+// check, a revoked token could get a certificate from the root that has replaced the stolen root. outageLeft is zero
+// unless only the service's outage time vouches for the state.
+func (s *Service) stateForSigning(ctx context.Context, who Identity, name string, replaces bool) (state *fsm.State, outageLeft time.Duration, err error) {
+	permit := s.replica.Permit()
+	read, err := s.replica.DecideHow(ctx, func(candidate *fsm.State) (bool, error) {
+		state = candidate
+		return who.validIn(candidate), nil
+	})
+	switch {
+	case errors.Is(err, errMiss):
+		return nil, 0, errGuardRevoked
+	case err != nil || read != freshness.ByStale:
+		return state, 0, err
+	}
+	if outageLeft = s.outages.Left(permit, state, name); outageLeft == 0 || replaces {
+		return nil, 0, errNoSigningTime
+	}
+	return state, outageLeft, nil
+}
+
+// tlsProblem returns what the fleet's list says about a guard that has got this result of certify, or "".
+func (s *Service) tlsProblem(name string, certificate *lending.Certificate) string {
+	if certificate != nil && certificate.Refusal != "" {
+		return jetonfleet.NoCertificate
+	}
+	if p := s.directory.policies.named(s.state.Current(), name); certificate == nil && p != nil && p.TLS == service.AutoTLS {
+		return jetonfleet.NoAutoTLS
+	}
+	return ""
+}

@@ -1,0 +1,77 @@
+package security
+
+import (
+	"context"
+	"crypto/rand"
+
+	"jeton/fsm"
+	"jeton/internal/resource"
+	"jeton/security/account"
+	"jeton/security/internal/serviceca"
+)
+
+// ServiceRoot returns the PEM certificate that verifies the guards of a service, if they use automatic TLS. It is for
+// whoever may read the service, for the service's own account, and for the accounts that the service admits. Errors
+// include *NotFoundError.
+func (s *Service) ServiceRoot(ctx context.Context, who Identity, name string) (string, error) {
+	if err := s.authorizeRoot(ctx, who, name); err != nil {
+		return "", err
+	}
+	state, err := s.Fresh(ctx)
+	if err != nil {
+		return "", err
+	}
+	p := s.directory.policies.named(state, name)
+	if p == nil {
+		return "", &NotFoundError{resource.Services.Name, name}
+	}
+	ca, err := s.proposer.serviceCA(ctx, state, p)
+	if err != nil {
+		return "", err
+	}
+	return ca.Root(), nil
+}
+
+func (s *Service) authorizeRoot(ctx context.Context, who Identity, name string) error {
+	usesService := func(state *fsm.State) (bool, error) {
+		now, err := who.in(state)
+		return err == nil && (now.Username == name || s.directory.policies.named(state, name).mayAdmit(now)), nil
+	}
+	if who.ServiceAccount && s.replica.Decide(ctx, usesService) == nil {
+		return s.Authorize(ctx, who, account.ActionAuthenticate)
+	}
+	_, err := s.authorizeAccounts(ctx, who, resource.Services.Actions().Get, name)
+	return err
+}
+
+// RotateServiceRoots replaces the roots of all services, without an overlap. Once it returns, every login has the
+// new root.
+func (s *Service) RotateServiceRoots(ctx context.Context, who Identity) error {
+	if err := s.Authorize(ctx, who, account.ActionRotateCA); err != nil {
+		return err
+	}
+	_, _, err := s.Propose(ctx, &fsm.RotateRootSecret{Secret: newRootSecret()})
+	return err
+}
+
+// newRootSecret has at least 256 random bits, like the keys that are derived from it.
+func newRootSecret() fsm.Sensitive { return fsm.Sensitive(rand.Text() + rand.Text()) }
+
+// serviceCA returns the CA of a service. It creates the cluster's secret if no service has needed that before.
+func (p *proposer) serviceCA(ctx context.Context, state *fsm.State, of *policy) (*serviceca.CA, error) {
+	if state.RootSecret() == "" {
+		// The secret is this node's change, which needs no privilege of the caller.
+		if _, err := p.outcomeOf(WithRequest(ctx, nil), &fsm.CreateRootSecret{Secret: newRootSecret()}); err != nil {
+			return nil, err
+		}
+		state = p.state.Current()
+	}
+	if ca := of.ca.Load(); ca != nil && ca.IsFrom(state.RootSecret()) {
+		return ca, nil
+	}
+	ca, err := serviceca.Derive(state.RootSecret(), of.record)
+	if of.URL != "" { // only an administrator sets a url, so no team can fill the cache beyond its budget
+		of.ca.Store(ca)
+	}
+	return ca, err
+}
