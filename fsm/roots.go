@@ -1,5 +1,7 @@
 package fsm
 
+import "log/slog"
+
 // RootsLevel is the feature level of automatic TLS.
 const RootsLevel = 15
 
@@ -11,6 +13,9 @@ func (s *State) RootSecret() Sensitive { return s.rootSecret }
 type CreateRootSecret struct {
 	Secret Sensitive `json:"secret"`
 }
+
+// LogValue implements slog.LogValuer.
+func (c CreateRootSecret) LogValue() slog.Value { return printed(c) }
 
 func (c *CreateRootSecret) apply(next *State) Code {
 	if next.rootSecret != "" {
@@ -24,6 +29,9 @@ func (c *CreateRootSecret) apply(next *State) Code {
 type RotateRootSecret struct {
 	Secret Sensitive `json:"secret"`
 }
+
+// LogValue implements slog.LogValuer.
+func (c RotateRootSecret) LogValue() slog.Value { return printed(c) }
 
 func (c *RotateRootSecret) apply(next *State) Code {
 	if next.rootSecret == c.Secret {

@@ -15,6 +15,13 @@ func TestTheStoryOfAGuard(t *testing.T) {
 	}
 }
 
+func TestTheStoryOfAutomaticTLS(t *testing.T) {
+	address := serve(t, Config{})
+	for _, c := range readGolden(t, "testdata/roots.story") {
+		t.Run(c.name, func(t *testing.T) { c.check(t, exchange(t, address, c.request)) })
+	}
+}
+
 func TestOnlyTheAccountWithItsNameMayGuardAService(t *testing.T) {
 	const service, url = "/_jeton/service/apps/worker", "https://worker.example"
 	w := newWorkloads(t)

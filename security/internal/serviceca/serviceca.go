@@ -109,8 +109,8 @@ func ParseKey(der []byte) (*ecdsa.PublicKey, error) {
 	if len(der) != p256Length {
 		return nil, errKey
 	}
-	parsed, _ := x509.ParsePKIXPublicKey(der) // nil after an error
-	if key, ok := parsed.(*ecdsa.PublicKey); ok && key.Curve == elliptic.P256() {
+	parsed, err := x509.ParsePKIXPublicKey(der)
+	if key, ok := parsed.(*ecdsa.PublicKey); err == nil && ok && key.Curve == elliptic.P256() {
 		return key, nil
 	}
 	return nil, errKey

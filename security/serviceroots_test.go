@@ -1,0 +1,64 @@
+package security
+
+import (
+	"crypto/ecdh"
+	"crypto/rand"
+	"crypto/x509"
+	"errors"
+	"strings"
+	"testing"
+
+	"jeton/fsm"
+	"jeton/internal/lending"
+)
+
+const ordersWithAutoTLS = `{"url": "https://orders.example", "tls": "auto", "allow": {"web": {"accounts": ["shop/web"]}}}`
+
+func TestOnlyThoseWhoUseAServiceGetItsRoot(t *testing.T) {
+	n := oneNode(t)
+	n.putService(ordersName, ordersWithAutoTLS)
+	want, err := n.world.node().ServiceRoot(t.Context(), elastic, ordersName)
+	expectPermitted(t, err)
+
+	for _, c := range []struct{ account, byRoute, byLogin string }{{"shop/web", want, want}, {ordersName, want, ""}, {"pay/ledger", "", ""}} {
+		who := n.expectAccepted(n.tokenOf(t, c.account))
+		root, err := n.ServiceRoot(t.Context(), who, ordersName)
+		if root != c.byRoute || root == "" && !errors.As(err, new(*PermissionError)) {
+			t.Errorf("%s gets the root %q and the error %v", c.account, root, err)
+		}
+		if root := n.limitedAccess(who, AccessRequest{Service: ordersName}).ServiceRoot; root != c.byLogin {
+			t.Errorf("the login of %s has the root %q", c.account, root)
+		}
+		if _, err := n.ServiceRoot(t.Context(), who, "shop/missing"); !errors.As(err, new(*PermissionError)) {
+			t.Errorf("%s learns about a missing service: %v", c.account, err)
+		}
+	}
+}
+
+func TestRotatingTheRootsNeedsThePrivilegesOfACARotation(t *testing.T) {
+	n := oneNode(t)
+	for privileges, allowed := range map[string]bool{"manage": false, "manage_security": false, "manage-manage_security": true} {
+		n.role(privileges, strings.Split(privileges, "-")...)
+		before := n.State.Current().RootSecret()
+		err := n.RotateServiceRoots(t.Context(), n.user(privileges, privileges))
+		if changed := n.State.Current().RootSecret() != before; changed != allowed || (err == nil) != allowed {
+			t.Errorf("with %s, the secret has changed: %t, and the error is %v", privileges, changed, err)
+		}
+	}
+}
+
+func TestARequestThatOutlastsItsTokenGetsNoCertificateFromTheNewRoot(t *testing.T) {
+	n := oneNode(t)
+	n.putService(ordersName, ordersWithAutoTLS)
+	attacker := n.expectAccepted(n.tokenOf(t, ordersName))
+	n.propose(&fsm.DeleteServiceToken{Account: ordersName, Name: "t"})
+	expectPermitted(t, n.RotateServiceRoots(t.Context(), elastic))
+
+	key, _ := ecdh.P256().GenerateKey(rand.Reader)
+	public, _ := x509.MarshalPKIXPublicKey(key.Public())
+	r, err := n.RenewGuard(t.Context(), attacker, ordersName, lending.Request{TLS: &lending.CertificateRequest{Key: public}})
+	expectPermitted(t, err)
+	if r.TLS.DER != nil || r.TLS.Refusal != errGuardRevoked.Error() {
+		t.Errorf("the attacker gets %+v", r.TLS)
+	}
+}
