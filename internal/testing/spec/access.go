@@ -51,8 +51,10 @@ func (s *State) Introspect(c Credential, at Moment) Answer {
 
 // Authenticate says who passes Jeton's API.
 func (s *State) Authenticate(c Credential, at Moment) Answer {
-	return s.first(s.bearer(c, at, func(c Caller) bool { return c.Service == "" && c.Audience != ListedAudience }))
+	return s.first(s.bearer(c, at, passesAPI))
 }
+
+func passesAPI(c Caller) bool { return c.Service == "" && c.Audience != ListedAudience }
 
 // Requirement is what a gateway states in place of a service. An empty field requires nothing.
 type Requirement struct {

@@ -78,12 +78,12 @@ func namesOf[V any](records map[Name]V, account string) []Name {
 	return keep(slices.Collect(maps.Keys(records)), func(n Name) bool { return n.Account == account })
 }
 
-// PutService creates a service, or replaces it and keeps its ID. `tls: auto` needs an https URL.
-func (s *State) PutService(name string, service Service) bool {
+// PutService creates a service, or replaces it and keeps its creation time. `tls: auto` needs an https URL.
+func (s *State) PutService(name string, service Service, now time.Time) bool {
 	if service.AutoTLS && !strings.HasPrefix(service.URL, "https://") {
 		return false
 	}
-	service.ID = cmp.Or(s.Services[name].ID, service.ID)
+	service.Created = cmp.Or(s.Services[name].Created, now)
 	s.Services[name] = service
 	return true
 }

@@ -63,7 +63,7 @@ type Account struct {
 
 // Service says who may call it.
 type Service struct {
-	ID                            ID
+	Created                       time.Time
 	Description, URL, TokenHeader string
 	Observed, Preflight, AutoTLS  bool
 	Outage                        time.Duration

@@ -2,6 +2,7 @@ package spec
 
 import (
 	"net/url"
+	"slices"
 	"time"
 )
 
@@ -11,7 +12,11 @@ const (
 )
 
 // A Root signs the certificates of one service. The zero Root is none. Nothing in it depends on the cluster's CA.
-type Root struct{ Secret, Service ID }
+type Root struct {
+	Secret  ID
+	Service string
+	Created time.Time
+}
 
 // A Peer is whom a caller expects at a service's address, and whom a certificate proves.
 type Peer struct {
@@ -39,7 +44,7 @@ func (s *State) PeerOf(name string) Peer {
 	if !exists || err != nil {
 		return Peer{}
 	}
-	return Peer{Root{s.RootSecret, service.ID}, address.Hostname()}
+	return Peer{Root{s.RootSecret, name, service.Created}, address.Hostname()}
 }
 
 // Certify gives a certificate only to the service's own account, with a credential that is neither confined nor
@@ -53,13 +58,27 @@ func (s *State) Certify(c Credential, name string, now time.Time) (Certificate, 
 }
 
 // RootAtLogin returns the root that a login for a service returns. The service must have `tls: auto`, and admit the caller.
-func (s *State) RootAtLogin(c Credential, name string, now time.Time) Root {
-	for _, caller := range c.callers(s, At(now)) {
-		if s.Services[name].AutoTLS && s.mayAdmit(s.Services[name], caller) {
+func (s *State) RootAtLogin(c Credential, only Narrowing, name string, now time.Time) Root {
+	for _, caller := range (narrowed{c, only}).callers(s, At(now)) {
+		if s.Services[name].AutoTLS && s.letsIn(name, caller) {
 			return s.PeerOf(name).Root
 		}
 	}
 	return Root{}
+}
+
+// ReadRoot returns the root to the service's own account and to the accounts that it admits, also without `tls: auto`.
+func (s *State) ReadRoot(c Credential, name string, now time.Time) Root {
+	callers := s.bearer(c, At(now), passesAPI)
+	if len(callers) > 0 && callers[0].IsAccount && (callers[0].Name == name || s.letsIn(name, callers[0])) {
+		return s.PeerOf(name).Root
+	}
+	return Root{}
+}
+
+// letsIn reports whether a service admits a caller. An observed service admits everybody.
+func (s *State) letsIn(name string, c Caller) bool {
+	return s.Services[name].Observed || s.mayAdmit(s.Services[name], c)
 }
 
 // Verifies says whether a caller accepts the certificate. It needs no State, because nothing revokes a certificate.
@@ -77,7 +96,7 @@ func (c Certificate) Verifies(expected Peer, now time.Time) Verdict {
 }
 
 // Serves says whether a running guard proves to be the expected peer. The guard has followed all changes until the
-// time informed, and may have followed later changes. While its service has no URL, it may have any certificate.
+// time informed, and may have followed later changes. While its service has no URL, it may have any earlier certificate.
 func (h *History) Serves(name string, expected Peer, informed, now time.Time) Verdict {
 	var may, mayNot bool
 	for _, change := range h.since(informed, now) {
@@ -85,10 +104,39 @@ func (h *History) Serves(name string, expected Peer, informed, now time.Time) Ve
 		may, mayNot = may || peer == expected || peer.Host == "", mayNot || peer != expected || peer.Host == ""
 	}
 	switch {
-	case !may:
+	case !may, expected.Root.Service != name:
 		return MustFail
 	case mayNot:
 		return Either
 	}
 	return MustPass
+}
+
+// A Handshake is between a caller and a guard, each of which may have missed changes.
+type Handshake struct {
+	Service string
+	// Informed is until when both sides have followed all changes, or can catch up during the call.
+	Informed time.Time
+	// LoggedIn is no later than the caller's latest login that named a URL.
+	LoggedIn time.Time
+	// Heard is the latest time at which the guard can have reached a node.
+	Heard time.Time
+}
+
+// Connects says whether a proxy or a transport accepts the certificate of its guard.
+func (h *History) Connects(c Handshake, now time.Time) Verdict {
+	differs := func(change *Change) bool {
+		return !change.after.Services[c.Service].AutoTLS || change.after.PeerOf(c.Service) != h.Present().PeerOf(c.Service)
+	}
+	if !slices.ContainsFunc(h.since(c.Informed, now), differs) {
+		return MustPass
+	}
+	for _, ofCaller := range h.since(c.LoggedIn, now) {
+		for _, ofGuard := range h.since(time.Time{}, c.Heard) {
+			if ofCaller.after.Services[c.Service].AutoTLS && ofCaller.after.PeerOf(c.Service) == ofGuard.after.PeerOf(c.Service) {
+				return Either
+			}
+		}
+	}
+	return MustFail
 }

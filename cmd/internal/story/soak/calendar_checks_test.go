@@ -70,7 +70,7 @@ func answerIf(passes bool, name string, had []string) spec.Answer {
 func (c *calendar) compare(held *credential, where string, want, got spec.Answer) {
 	c.count(map[bool]spec.Verdict{true: spec.MustPass, false: spec.MustFail}[want.Passes])
 	if got != want {
-		c.fail("%s: %s at %s: got %+v, want %+v", map[bool]string{true: "safe", false: "available"}[got.Passes], held.label, where, got, want)
+		c.fail("%s: %s at %s: got %+v, want %+v", brokenBy(got.Passes), held.label, where, got, want)
 	}
 }
 
@@ -220,13 +220,13 @@ func (c *calendar) checkBounded() {
 	}
 	c.streams = nil
 	for _, args := range slices.Concat(
-		each("account delete --force", slices.Concat(accounts, services)), each("service delete", services), each("issuer delete --force", []string{"platform"}),
+		each("account delete --force", slices.Concat(accounts, services)), each("service delete", certified), each("issuer delete --force", []string{"platform"}),
 		each("user delete", slices.Concat(users, people, teams)), each("role delete", slices.Concat(roles, []string{"shop-admin", "billing-admin"})),
 		each("role-mapping delete", []string{"a", "b"}),
 	) {
 		c.command("", args...) // what does not exist cannot be deleted
 	}
-	c.issued = nil
+	c.issued, c.certificates = nil, nil
 	for range 4 {
 		c.clock.Add((30 * day).Milliseconds())
 		time.Sleep(6 * time.Second) // for the upkeep of outages
@@ -251,7 +251,7 @@ func (c *calendar) checkBounded() {
 }
 
 // single are the kinds of which every cluster has one record.
-var single = strings.Fields("meta sha256 cluster ca level member user budget token_settings call_batch outage_node oauth_since restored")
+var single = strings.Fields("meta sha256 cluster ca level member user budget token_settings call_batch outage_node oauth_since restored root_secret")
 
 func each(command string, names []string) (commands [][]string) {
 	for _, name := range names {

@@ -69,7 +69,7 @@ func (c *calendar) restart() {
 }
 
 func (c *calendar) moveToNewCluster() {
-	c.rewind("the cluster is lost, and a new one is formed", spec.New())
+	c.rewind("the cluster is lost, and a new one is formed", c.newCluster())
 	c.node.Load().stop()
 	c.start(servicetest.New(c.t))
 	c.streams = nil

@@ -47,9 +47,10 @@ type calendar struct {
 	config string // the directory of the node's files
 	node   atomic.Pointer[calendarNode]
 
-	guardTokens map[string]*credential // by service
-	streams     []*stream
-	fileSecrets map[string]spec.ID // by their names
+	guardTokens  map[string]*credential // by service
+	streams      []*stream
+	certificates []certificate
+	fileSecrets  map[string]spec.ID // by their names
 }
 
 type calendarNode struct {
@@ -68,6 +69,7 @@ var calendarSteps = slices.Concat(userSteps, []step{
 	{name: "exceed the budget", weight: 4, do: inCalendar((*calendar).exceedBudget)},
 	{name: "restart the node", weight: 1, do: inCalendar((*calendar).restart)},
 	{name: "move to a new cluster", weight: 1, do: inCalendar((*calendar).moveToNewCluster)},
+	{name: "request certificates", weight: 5, do: inCalendar((*calendar).requestCertificates), often: []string{"rotate the roots", "change tls", "delete a service", "wait"}},
 	{name: "open a stream", weight: 6, do: inCalendar((*calendar).openStream)},
 	{name: "open many streams", weight: 6, do: inCalendar((*calendar).openManyStreams), rare: true},
 })
@@ -89,9 +91,9 @@ func playCalendar(t *testing.T, plan []move) *run {
 	c.furnish()
 	c.operate("settings", "set", "namespace.budget="+smallBudget)
 	for _, service := range services {
-		c.operate("account", "create", service)
-		c.guardTokens[service] = &credential{value: decode[struct{ Token struct{ Value string } }](c.operate("token", "create", service, "guard", "-o", "json")).Token.Value}
+		c.addGuardToken(service)
 	}
+	c.edit("", services[0], encryptAt(urlOf(services[0])))
 	saveBackup(c.run)
 	c.story = nil
 	for _, m := range plan {
@@ -203,6 +205,9 @@ func (c *calendar) passUntil(end time.Time) {
 			stops = append(stops, deadline.Add(-time.Millisecond), deadline.Add(time.Millisecond))
 		}
 	}
+	for _, issued := range c.certificates {
+		stops = append(stops, issued.Until.Add(-time.Second), issued.Until.Add(time.Second))
+	}
 	slices.SortFunc(stops, time.Time.Compare)
 	for _, stop := range stops {
 		if stop.After(c.now()) && !stop.After(end) && c.failure == "" {
@@ -229,4 +234,5 @@ func (c *calendar) check() {
 	for _, held := range c.issued {
 		c.try(held)
 	}
+	c.checkCertificates()
 }

@@ -37,21 +37,24 @@ func TestFixedSeeds(t *testing.T) {
 		}
 		// The fixed seeds are too few to draw every step.
 		start("each procedure of the estate", func(t *testing.T) *run {
-			return estateWith(t, inTurn(append([]step{{do: inEstate((*estate).awaitRenewals)}}, procedureSteps...), 1), "")
+			return estateWith(t, inTurn(append([]step{{do: inEstate((*estate).awaitRenewals)}}, procedureSteps...), 1), true, "")
 		})
 		start("each step of the calendar", func(t *testing.T) *run {
 			quick := slices.DeleteFunc(slices.Clone(calendarSteps), func(s step) bool { return s.name == "open many streams" })
 			return play(t, playCalendar, inTurn(quick, 6)).report(t, "")
 		})
 		for name, plan := range directedPlans {
-			start(name, func(t *testing.T) *run { return estateWith(t, inTurn([]step{{do: inEstate(plan)}}, 1), "") })
+			start(name, func(t *testing.T) *run { return estateWith(t, inTurn([]step{{do: inEstate(plan)}}, 1), false, "") })
+		}
+		for name, plan := range directedTLSPlans {
+			start(name, func(t *testing.T) *run { return estateWith(t, inTurn([]step{{do: inEstate(plan)}}, 1), true, "") })
 		}
 		start("estate 1", func(t *testing.T) *run { return estateOf(t, 1) })
 		for seed := range uint64(8) {
 			start(fmt.Sprint("calendar ", seed+1), func(t *testing.T) *run { return calendarOf(t, seed+1) })
 		}
 	})
-	if t.Log(total); t.Failed() || total.runs != 11+len(directedPlans) { // -run may have left some out
+	if t.Log(total); t.Failed() || total.runs != 11+len(directedPlans)+len(directedTLSPlans) { // -run may have left some out
 		return
 	}
 	if total.undecided() > 25 || total.share(spec.MustPass) < 10 {

@@ -29,6 +29,7 @@ type holder struct {
 	// placeholder is set if the program behind a proxy insists on sending a credential.
 	placeholder bool
 	host        *host
+	contact     contact
 	cutAt       time.Time // zero unless it is partitioned from the nodes
 	metOutage   time.Time // when it has last called a guard that may have reached no node
 }
@@ -85,6 +86,7 @@ func (e *estate) startProxy(h *holder, environ []string, flags ...string) {
 
 // keepCalling calls the holder's service until h.stop is called, which then calls stopped.
 func (e *estate) keepCalling(h *holder, transport http.RoundTripper, base string, stopped func()) {
+	e.noteFirstLogin(h)
 	ctx, cancel := context.WithCancel(e.ctx)
 	done, with := make(chan struct{}), &http.Client{Transport: transport}
 	h.stop = func() {

@@ -76,12 +76,15 @@ func (e *estate) probe() {
 		for _, g := range e.guards {
 			r := drawRequest(e.random, s, g.service)
 			stream := r.Method == http.MethodGet && e.oneIn(40)
-			e.calls.Go(func() { e.call(&g.entrance, caller{held: held, request: r}, e.client.Load(), g.url, stream) })
+			e.calls.Go(func() { e.call(&g.entrance, caller{held: held, request: r}, e.clientOfGuards(), g.url, stream) })
 		}
 		m, r := pick(e.run, e.nodes...), drawRequest(e.random, s, pick(e.run, services...))
 		e.calls.Go(func() {
 			e.call(&m.entrance, caller{held: held, request: r}, e.client.Load(), m.url+"/_jeton/check/"+r.Service, false)
 		})
+	}
+	for _, g := range e.guards {
+		e.checkCertificate(g)
 	}
 	time.Sleep(50 * time.Millisecond) // for those that need not wait
 }
@@ -116,6 +119,9 @@ func (e *estate) call(at *entrance, who caller, with *http.Client, base string, 
 		if c.Refused = resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden; who.holder != nil {
 			c.Refused = resp.Header.Get("X-Jeton-Proxy-Error") == "login_failed"
 		}
+	}
+	if e.excusesHandshake(who, c, outcome) {
+		return
 	}
 	e.judge(at, process, who, c, outcome)
 	if stream && c.Got.Passes {

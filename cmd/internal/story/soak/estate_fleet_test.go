@@ -47,6 +47,12 @@ func (e *estate) checkFleet(attention string) {
 		if e.works(g) && (!connected(g.is) || strings.Contains(attention, g.service+" has no guard")) {
 			e.fail("truthful: %s works, but the fleet is %+v, and the status:%s", g.name, list.Instances, attention)
 		}
+		lacksCertificate := func(i client.Instance) bool {
+			return g.is(i) && (i.Problem == "no_certificate" || i.Problem == "no_auto_tls")
+		}
+		if e.works(g) && e.serves(g, e.state().PeerOf(g.service)) == spec.MustPass && connected(lacksCertificate) {
+			e.fail("truthful: %s needs no other certificate, but the fleet is %+v", g.name, list.Instances)
+		}
 		if g.host.cut.fromNodes && connected(g.is) {
 			e.fail("truthful: %s is partitioned or gone, but listed as connected", g.name)
 		}

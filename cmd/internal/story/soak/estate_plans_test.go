@@ -102,6 +102,36 @@ var directedPlans = map[string]func(*estate){
 	},
 }
 
+// directedTLSPlans are played with guards that have --tls auto.
+var directedTLSPlans = map[string]func(*estate){
+	"a guard and a caller miss a rotation of the roots": func(e *estate) {
+		e.callEverywhere()
+		e.cutOff(e.guards[1], cut{fromNodes: true, resets: true})
+		e.cutOffCaller(e.holders[0], cut{fromNodes: true, resets: true})
+		rotateRoots(e.run)
+		e.learnRoots()
+		for _, h := range e.holders[1:3] { // they must now refuse the partitioned guard
+			h.stop()
+			e.startCaller(h)
+		}
+		e.stopGuard(e.guards[0]) // so that no connection is left from before
+		e.startGuard(e.guards[0])
+		e.pass(settling)
+		e.heal()
+		e.pass(catchingUp + time.Second)
+	},
+	"a service is recreated at a different host": func(e *estate) {
+		e.jeton(change{effect: func(s *spec.State) bool { return s.DeleteService(services[0]) }}, "service", "delete", services[0])
+		e.pass(settling)
+		e.edit("", services[0], setRule("a", spec.Rule{Accounts: []string{"shop/*"}}))
+		e.edit("", services[0], setRule("b", spec.Rule{People: roles}))
+		e.pass(settling)
+		e.edit("", services[0], encryptAt("https://api.example:8443"))
+		e.learnRoots()
+		e.pass(catchingUp + time.Second)
+	},
+}
+
 // revoke revokes the token that furnish has given an account.
 func (e *estate) revoke(account string) {
 	name := spec.Name{Account: account, Name: "a"}
@@ -115,7 +145,7 @@ func (e *estate) callEverywhere() {
 	for _, held := range e.issued {
 		for _, g := range e.guards {
 			who := caller{held: held, request: usualRequest(s, g.service)}
-			e.calls.Go(func() { e.call(&g.entrance, who, e.client.Load(), g.url, true) })
+			e.calls.Go(func() { e.call(&g.entrance, who, e.clientOfGuards(), g.url, true) })
 		}
 		for _, m := range e.nodes {
 			who := caller{held: held, request: usualRequest(s, services[0])}

@@ -194,7 +194,7 @@ func (e *estate) rebuild() { e.rebuildFrom(e.lastBackup(), e.oneIn(3), e.interlu
 func (e *estate) rebuildFrom(b backup, mistaken bool, meanwhile func()) {
 	e.loseAll()
 	e.loseDisk(e.nodes[0])
-	e.rewind("every disk is lost", spec.New())
+	e.rewind("every disk is lost", e.newCluster())
 	e.replaceCluster()
 	e.bringUp("a new cluster forms", e.nodes, func() {
 		theirs := e.caFile
@@ -213,4 +213,5 @@ func (e *estate) rebuildFrom(b backup, mistaken bool, meanwhile func()) {
 		e.caFile = theirs
 		e.distributeCA(e.cluster.CACert())
 	})
+	e.learnRoots()
 }

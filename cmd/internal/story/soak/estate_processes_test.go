@@ -4,7 +4,6 @@ package soak_test
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"jeton/cmd/internal/commandtest"
@@ -18,6 +17,8 @@ var forever = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 type guard struct {
 	entrance
 	service string
+	address string
+	contact contact
 	server  *commandtest.Server
 }
 
@@ -48,8 +49,11 @@ func (e *estate) startGuards() {
 }
 
 func (e *estate) addGuard(service, tokenName string) {
-	g, enrolled := &guard{service: service}, tokenName == "enrolled"
-	g.name, g.url, g.process = "the guard of "+service, "http://"+testkit.FreeAddress(e.t), 1
+	g, enrolled := &guard{service: service, address: testkit.FreeAddress(e.t)}, tokenName == "enrolled"
+	g.name, g.url, g.process = "the guard of "+service, "http://"+g.address, 1
+	if e.autoTLS {
+		g.url = "https://" + g.address
+	}
 	if enrolled {
 		g.name = "the enrolled guard of " + service
 	}
@@ -62,13 +66,18 @@ func (e *estate) startGuard(g *guard) {
 	e.tell("%s starts", g.name)
 	host := e.network.hostOf(g.token)
 	e.tally.saw("jeton guard")
-	g.server = commandtest.StartOn(e.t, host.machine(), e.allNodes(),
-		append([]string{"guard", g.service, "--listen", strings.TrimPrefix(g.url, "http://"), "--upstream", e.upstream}, g.token.flags()...)...)
+	args := append([]string{"guard", g.service, "--listen", g.address, "--upstream", e.upstream}, g.token.flags()...)
+	if e.autoTLS {
+		args = append(args, "--tls", "auto")
+	}
+	g.server = commandtest.StartOn(e.t, host.machine(), e.allNodes(), args...)
 	g.server.Ready()
 	e.locked(func() {
 		g.entrance = entrance{name: g.name, url: g.url, host: host, token: g.token, process: g.process + 1}
+		g.contact = contact{hindered: time.Now(), informed: time.Now()}
 		if len(e.healthy()) < len(e.nodes) { // it may ask a partitioned node, however long that has been so
 			g.gaps = []*gap{{from: e.troubled, until: forever}}
+			g.contact.informed = e.troubled
 		}
 	})
 }

@@ -46,6 +46,9 @@ type estate struct {
 	upstream string
 	// emptyBackup is from before the cluster had any record.
 	emptyBackup string
+	// autoTLS is set if the guards run with --tls auto.
+	autoTLS  bool
+	trusting *http.Client // verifies no certificate
 
 	elected atomic.Pointer[election] // the latest
 
@@ -116,8 +119,9 @@ func withGuard(do func(*estate, *guard)) func(*run) {
 	}
 }
 
-func playEstate(t *testing.T, plan []move) *run {
+func playEstate(t *testing.T, plan []move, autoTLS bool) *run {
 	e := newEstate(t)
+	e.autoTLS, e.trusting = autoTLS, &http.Client{Transport: testkit.TLSTransport(t, unverified.Clone()), Timeout: 40 * time.Second}
 	ctx, stop := context.WithCancel(t.Context())
 	e.ctx = ctx
 	defer func() {
@@ -133,9 +137,14 @@ func playEstate(t *testing.T, plan []move) *run {
 	e.emptyBackup = filepath.Join(e.dir, "empty.backup")
 	e.operate("backup", "save", e.emptyBackup)
 	e.furnish()
+	e.encryptServices()
 	e.startGuards()
+	e.learnRoots()
 	e.startCallers()
 	e.openLaptop()
+	if autoTLS {
+		e.calls.Go(e.watchContacts)
+	}
 	time.Sleep(settling)
 	saveBackup(e.run)
 	e.story = nil
@@ -206,7 +215,9 @@ func (e *estate) prepare(s step) {
 	if e.hasMajority() && (!s.atOnce || e.skew > time.Minute) {
 		e.steady()
 		e.deliverToGuards()
+		e.encryptServices()
 		e.replaceGuards()
+		e.learnRoots()
 	}
 	e.avoidDeadlines()
 }

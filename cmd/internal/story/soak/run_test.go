@@ -54,6 +54,7 @@ type run struct {
 	keys        []spec.ID // that it publishes
 	lastID      spec.ID
 	backups     []backup
+	roots       map[spec.Root]root
 	repeat      func() // the last revocation
 	lastRestore reply
 	// overBudget is the namespace that is just over the budget, so that only reductions must work. The other
@@ -86,7 +87,7 @@ type credential struct {
 
 func newRun(t *testing.T, p place, s scale) *run {
 	return &run{t: t, place: p, scale: s, dir: t.TempDir(), history: spec.NewHistory(), began: p.now(), random: rand.New(rand.NewPCG(1, 1)),
-		busyUntil: map[string]time.Time{}}
+		busyUntil: map[string]time.Time{}, roots: map[spec.Root]root{}}
 }
 
 func (r *run) state() *spec.State {
@@ -334,17 +335,4 @@ func (r *run) request(as *credential, method, target, body string) reply {
 func decode[T any](got reply) (result T) {
 	_ = json.Unmarshal([]byte(got.out), &result)
 	return result
-}
-
-// flagOf formats a time for the command line.
-func flagOf(d time.Duration) string {
-	switch {
-	case d == 0:
-		return "0"
-	case d%time.Hour == 0:
-		return fmt.Sprint(int64(d/time.Hour), "h")
-	case d%time.Minute == 0:
-		return fmt.Sprint(int64(d/time.Minute), "m")
-	}
-	return fmt.Sprint(int64(d/time.Second), "s")
 }

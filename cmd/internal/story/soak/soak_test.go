@@ -103,13 +103,14 @@ func calendarOf(t *testing.T, seed uint64) *run {
 	return r.report(t, fmt.Sprintf(repeatWith, "calendar", seed))
 }
 
+// estateOf runs the guards of odd seeds with --tls auto.
 func estateOf(t *testing.T, seed uint64) *run {
-	return estateWith(t, draw(seed, estateSteps, 70), fmt.Sprintf(repeatWith, "estate", seed))
+	return estateWith(t, draw(seed, estateSteps, 70), seed%2 == 1, fmt.Sprintf(repeatWith, "estate", seed))
 }
 
 // estateWith reports a failure within virtual time, which also shows the logs of the nodes, guards and proxies.
-func estateWith(t *testing.T, plan []move, advice string) *run {
-	return play(t, func(t *testing.T, plan []move) *run { return playEstate(t, plan).report(t, advice) }, plan)
+func estateWith(t *testing.T, plan []move, autoTLS bool, advice string) *run {
+	return play(t, func(t *testing.T, plan []move) *run { return playEstate(t, plan, autoTLS).report(t, advice) }, plan)
 }
 
 const repeatWith = "Repeat it with: make soak DRIVER=%s SEED=%d RUNS=1"

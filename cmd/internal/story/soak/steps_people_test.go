@@ -122,6 +122,7 @@ func callAsPerson(r *run) {
 	if !got.ok {
 		return
 	}
+	r.checkRootAtLogin(token, got)
 	issued := r.hand(token, decode[pair](got).Access, "token for "+service+" from "+held.label)
 	if r.calendar != nil && r.oneIn(2) {
 		request := drawRequest(r.random, r.state(), service)

@@ -206,7 +206,7 @@ func (r *run) edit(by, name string, e edit) {
 		reduces: exists && e.reduces != nil && e.reduces(present),
 		effect: func(s *spec.State) bool {
 			service := s.Services[name]
-			return isNew(before.Services, s.Services, name) || e.apply(&service) && s.PutService(name, service)
+			return isNew(before.Services, s.Services, name) || e.apply(&service) && s.PutService(name, service, r.now())
 		},
 	}, append([]string{"service", "create", name, "--replace"}, e.flags...)...)
 }
@@ -228,6 +228,7 @@ type (
 	}
 	appliedService struct {
 		URL         string                 `json:"url,omitempty"`
+		TLS         string                 `json:"tls,omitempty"`
 		TokenHeader string                 `json:"token_header,omitempty"`
 		Outage      string                 `json:"outage"`
 		Allow       map[string]appliedRule `json:"allow"`
@@ -254,10 +255,10 @@ func applyFile(r *run) {
 		}
 	} else {
 		present, rule := r.state().Services[name], r.drawRule()
-		service := spec.Service{URL: present.URL, TokenHeader: present.TokenHeader, Outage: present.Outage, Rules: map[string]spec.Rule{"a": rule}}
-		file.Services = map[string]appliedService{name: {service.URL, service.TokenHeader, flagOf(service.Outage), map[string]appliedRule{"a": appliedRule(rule)}}}
+		service := spec.Service{URL: present.URL, AutoTLS: present.AutoTLS, TokenHeader: present.TokenHeader, Outage: present.Outage, Rules: map[string]spec.Rule{"a": rule}}
+		file.Services = map[string]appliedService{name: {service.URL, tlsOf(service.AutoTLS), service.TokenHeader, flagOf(service.Outage), map[string]appliedRule{"a": appliedRule(rule)}}}
 		c.about.Service, effect = name, func(before, s *spec.State) bool {
-			return isNew(before.Services, s.Services, name) || s.PutService(name, service)
+			return isNew(before.Services, s.Services, name) || s.PutService(name, service, r.now())
 		}
 	}
 	text, err := json.Marshal(file)

@@ -3,8 +3,10 @@
 package soak_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"jeton/internal/testing/spec"
 	"jeton/node/nodetest"
@@ -34,6 +36,10 @@ var userSteps = []step{
 	{name: "apply a file", weight: 2, do: applyFile},
 	{name: "trespass", weight: 1, do: trespass},
 	{name: "repeat a revocation", weight: 4, do: repeatRevocation},
+
+	{name: "change tls", weight: 3, do: changeTLS, often: []string{"log in", "call as a person", "request certificates", "wait"}},
+	{name: "print a root", weight: 1, do: printAnyRoot},
+	{name: "rotate the roots", weight: 3, do: rotateRoots, atOnce: true, often: []string{"restart a caller", "stop a guard", "restore a backup", "wait"}},
 
 	{name: "create a token", weight: 7, do: createToken, often: []string{"partition a guard", "break all nodes"}},
 	{name: "import a key", weight: 2, do: importKey},
@@ -119,7 +125,20 @@ func trespass(r *run) {
 		[]string{"account", "disable", "shop/web"}, []string{"service", "delete", "shop/orders"},
 		[]string{"service", "create", "shop/catalog", "--replace", "--rule", "b: accounts=billing/*"},
 		[]string{"account", "create", "billing/report", "--replace", "--role", "shop-admin"},
-		[]string{"role", "delete", "reader"},
+		[]string{"role", "delete", "reader"}, []string{"service", "rotate-roots", "--yes"},
 	)
 	r.jeton(change{by: "billing", effect: func(*spec.State) bool { return false }}, args...)
+}
+
+// flagOf formats a time for the command line.
+func flagOf(d time.Duration) string {
+	switch {
+	case d == 0:
+		return "0"
+	case d%time.Hour == 0:
+		return fmt.Sprint(int64(d/time.Hour), "h")
+	case d%time.Minute == 0:
+		return fmt.Sprint(int64(d/time.Minute), "m")
+	}
+	return fmt.Sprint(int64(d/time.Second), "s")
 }

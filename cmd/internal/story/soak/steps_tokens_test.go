@@ -213,6 +213,7 @@ func (r *run) logInWith(with *credential) {
 		l = r.passwordLogin(with)
 	}
 	if token, got := r.logIn(with, l); got.ok {
+		r.checkRootAtLogin(token, got)
 		r.handPair(token, decode[pair](got), "from "+with.label)
 	}
 }
