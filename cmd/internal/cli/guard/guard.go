@@ -90,7 +90,7 @@ the access log.`,
 	flags.StringVar(&o.upstream, "upstream", "", "`URL` of the service, or unix:PATH (default: the upstream of its record)")
 	flags.StringVar(&o.upstreamCA, "upstream-cacert", "", "`file` with the CAs of an https service, instead of the system's; read again when it changes")
 	o.trusted.Register(flags)
-	flags.StringVar(&o.tls, "tls", "", "with `auto`, serve --listen with a certificate from the cluster, for the host of the service's url")
+	flags.StringVar(&o.tls, "tls", "", "with auto as the `mode`, serve --listen with a certificate from the cluster, for the host of the service's url")
 	flags.StringVar(&o.tlsCert, "tls-cert", "", "`file` with the certificate for --listen, read again when it changes")
 	flags.StringVar(&o.tlsKey, "tls-key", "", "`file` with the certificate's key")
 	flags.StringVar(&o.accessLog, "access-log", "", "append a line of JSON for each request to this `file`, - for stdout")
