@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/internal/testing/guardtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -65,6 +67,22 @@ func TestAProxyWorksAgainWhenItsPersonsRoleReturns(t *testing.T) {
 		has(s.T, s.get(port, "/orders", http.StatusBadGateway), "have lost your last role")
 		s.admin.run(0, "role-mapping", "update", "oncall", "--enabled=true")
 		testkit.Eventually(s.T, "the proxy to work", func() bool { return port.Call(http.MethodGet, "/orders") == http.StatusOK })
+	})
+}
+
+func TestAPersonsProxyVerifiesAServiceWithItsRoot(t *testing.T) {
+	inShop(t, 1, func(s *shop) {
+		address, upstream := testkit.FreeAddress(s.T), testkit.Serve(s.T, guardtest.Service(nil))
+		s.admin.run(0, "service", "update", orders, "--service-url", "https://"+address, "--tls", "auto")
+		ann := s.laptop()
+		ann.signIn("ann", "oncall")
+		port := ann.proxy("--as-me")
+		has(s.T, ann.run(1, "proxy", orders+"=0", "--as-me", "--to", orders+"="+s.guard.URL), "no token over http")
+
+		s.admin.run(0, "service", "rotate-roots", "--yes") // so the proxy's first root is outdated
+		environ := []string{"JETON_URL=" + s.cluster.Nodes[0].URL(), "JETON_TOKEN=" + s.admin.value("token", "create", orders, "second")}
+		commandtest.Start(s.T, environ, "guard", orders, "--listen", address, "--tls", "auto", "--upstream", upstream.URL).Ready()
+		has(s.T, s.get(port, "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
 	})
 }
 
