@@ -1,3 +1,5 @@
+//go:build go1.25
+
 package client
 
 import (
@@ -10,22 +12,6 @@ import (
 	"testing/synctest"
 	"time"
 )
-
-// sourceOfRoots returns a tokenSource that has logged in once. Each login gets its root from the function.
-func sourceOfRoots(t *testing.T, root func() (string, error)) (s *tokenSource) {
-	s = onDemand(func(context.Context) (AccessToken, error) {
-		text, err := root()
-		if err == nil {
-			err = s.learn("https://example.com", text)
-		}
-		return AccessToken{Value: "t", Expires: time.Now().Add(time.Hour)}, err
-	})
-	s.destination.Store(new(destination))
-	if _, err := s.token(t.Context(), false); err != nil {
-		t.Fatal(err)
-	}
-	return s
-}
 
 // reaches reports whether a request reaches a server whose certificate is from this issuer.
 func reaches(s *tokenSource, issuer string) bool {

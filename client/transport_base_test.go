@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"crypto/tls"
 	"encoding/pem"
 	"fmt"
@@ -36,6 +37,22 @@ func serveRooted(t *testing.T, handler http.HandlerFunc) rootedService {
 	return s
 }
 
+// sourceOfRoots returns a tokenSource that has logged in once. Each login gets its root from the function.
+func sourceOfRoots(t *testing.T, root func() (string, error)) (s *tokenSource) {
+	s = onDemand(func(context.Context) (AccessToken, error) {
+		text, err := root()
+		if err == nil {
+			err = s.learn("https://example.com", text)
+		}
+		return AccessToken{Value: "t", Expires: time.Now().Add(time.Hour)}, err
+	})
+	s.destination.Store(new(destination))
+	if _, err := s.token(t.Context(), false); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
 // withRoot returns a transport whose logins name this root.
 func withRoot(t *testing.T, root string, base http.RoundTripper) *loginTransport {
 	return &loginTransport{base: base, tokens: sourceOfRoots(t, func() (string, error) { return root, nil })}
@@ -47,7 +64,7 @@ func TestABaseCannotWeakenTheVerificationOfAService(t *testing.T) {
 	for name, base := range map[string]*http.Transport{
 		"its TLS settings": {TLSClientConfig: lax.Clone(), ForceAttemptHTTP2: true},
 		"DialTLSContext":   {DialTLSContext: (&tls.Dialer{Config: lax}).DialContext},
-		"DialTLS":          {DialTLS: func(network, address string) (net.Conn, error) { return tls.Dial(network, address, lax) }},
+		"DialTLS":          {DialTLS: func(network, address string) (net.Conn, error) { return tls.Dial(network, address, lax) }}, //nolint:staticcheck // programs still set it
 	} {
 		if got := post(base, service.URL, nil); got != "200 " {
 			t.Fatalf("%s, alone: %s", name, got)

@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"sync"
@@ -98,8 +99,11 @@ func closeIdle(transport http.RoundTripper) {
 func (s *tokenSource) deliver(ctx context.Context, repeatable bool, send func(*destination) (*http.Response, error)) (*http.Response, error) {
 	d := s.destination.Load()
 	resp, err := send(d)
-	if d == nil || !isUnverified(err) {
+	if d == nil || err == nil {
 		return resp, err
+	}
+	if !isUnverified(err) {
+		return nil, d.explain(err)
 	}
 	s.mu.Lock()
 	// In an outage, the next login is at most urgentPause away.
@@ -125,9 +129,6 @@ func (s *tokenSource) awaitDestination(ctx context.Context) *destination {
 
 // isUnverified reports whether a request was not sent, because the server has not proved that it is the service.
 func isUnverified(err error) bool {
-	if err == nil {
-		return false
-	}
 	var plain tls.RecordHeaderError // it has a Conn only at the start of a handshake
 	return errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, &plain) && plain.Conn != nil || errors.Is(err, errNeedsHTTPS)
 }
@@ -154,10 +155,13 @@ func (d *destination) mayLookUp(err error) bool {
 	return true
 }
 
-// explain adds a remedy to the error of a failed verification.
+// explain adds a remedy to the error of a failed handshake.
 func (d *destination) explain(err error) error {
 	var invalid x509.CertificateInvalidError
+	var alert *net.OpError
 	switch {
+	case d.root != "" && errors.As(err, &alert) && alert.Op == "remote error":
+		return fmt.Errorf("%w; the guard may have no valid certificate, so check its log and 'jeton status'", err)
 	case d.root == "" && errors.As(err, new(x509.UnknownAuthorityError)):
 		return fmt.Errorf("%w; if the guard runs with --tls auto, the service needs a rule for this caller, and 'jeton service update --tls auto' by an administrator", err)
 	case d.root == "", !isUnverified(err), errors.Is(err, errNeedsHTTPS):

@@ -23,6 +23,7 @@ func TestCallsWithAutomaticTLS(t *testing.T) {
 		"a service moves to guards on a second port":        secondPort,
 		"a proxy follows a switch to TLS on the same port":  samePort,
 		"a proxy follows a service back to plain HTTP":      backToPlain,
+		"a guard without a certificate is explained":        noCertificate,
 	})
 }
 
@@ -234,6 +235,16 @@ func samePort(s shop) {
 	s.jeton("service", "update", service, "--service-url", "https://"+address, "--tls", "auto")
 	s.guardAt(address, service, token, "--tls", "auto")
 	s.awaitStatus(local, http.StatusOK)
+}
+
+func noCertificate(s shop) {
+	address := testkit.FreeAddress(s.T)
+	service, token := s.guardable("https://"+address, autoTLS)
+	noNode := "http://" + testkit.FreeAddress(s.T)
+	commandtest.Start(s.T, nil, "guard", service, "--url", noNode, "--token-file", token, "--listen", address, "--tls", "auto", "--upstream", s.serve(s.getsNothing))
+	for _, c := range s.callers(service, "https://"+address, s.caFile) {
+		testkit.Eventually(s.T, "advice from "+c.name, func() bool { return strings.Contains(c.post(), "may have no valid certificate") })
+	}
 }
 
 func backToPlain(s shop) {
