@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"crypto/tls"
 	"encoding/pem"
 	"fmt"
 	"io"
@@ -102,4 +103,99 @@ func TestAGuardVerifiesAnUpstreamWithTLS(t *testing.T) {
 	writeFile(t, ca, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw})))
 	trusting := s.guardProcess([]string{"SSL_CERT_FILE=" + ca}, "--upstream", secure.URL)
 	answers(t, "http://"+trusting.address, s.web, http.StatusOK, "Remote-User: shop/web")
+}
+
+func TestAGuardLeadsItsOperatorToTheFlagsForAnHTTPSService(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s, files := newShop(t), testkit.CompanyCertificate(t, "orders.example")
+		pair, err := tls.LoadX509KeyPair(files.Certificate, files.Key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		secure := testkit.Server(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, r.TLS.ServerName, " ", r.Host) }))
+		secure.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
+		secure.StartTLS()
+
+		g := s.guard("--upstream", "http://"+secure.Listener.Addr().String())
+		for range 3 {
+			answers(t, "http://"+g.address, s.web, http.StatusBadRequest, "Client sent an HTTP request to an HTTPS server.")
+		}
+		if n := g.Stderr.Count("it expects TLS; change the upstream to " + secure.URL); n < 1 || n > 2 { // a new second may begin
+			t.Errorf("the advice was logged %d times for three requests", n)
+		}
+
+		s.jeton("service", "update", "shop/orders", "--upstream", secure.URL)
+		for _, mistake := range []struct {
+			flags  []string
+			advice string
+		}{
+			{nil, "certificate with --upstream-server-name"},
+			{[]string{"--upstream-server-name", "stock.example"}, "valid for orders.example, not stock.example; give a name"},
+			{[]string{"--upstream-server-name", "orders.example", "--upstream-cacert", testkit.CompanyCertificate(t, "orders.example").CA}, "the file of --upstream-cacert"},
+		} {
+			g = s.guard(append([]string{"--upstream-cacert", files.CA}, mistake.flags...)...)
+			answers(t, "http://"+g.address, s.web, http.StatusBadGateway, "")
+			g.WaitLogged(mistake.advice)
+		}
+		g = s.guard("--upstream-server-name", "orders.example", "--upstream-cacert", files.CA)
+		answers(t, "http://"+g.address, s.web, http.StatusOK, "orders.example "+g.address)
+	})
+}
+
+func TestAGuardSuggestsTheOtherSchemeOnlyWhereItCouldHelp(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t)
+		responding := func(response string) string {
+			return testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				conn, _, _ := http.NewResponseController(w).Hijack()
+				defer conn.Close()
+				fmt.Fprint(conn, response)
+			})).URL
+		}
+		const badRequest = "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n"
+		for name, c := range map[string]struct {
+			upstream  string
+			status    int
+			suggested string
+		}{
+			"nginx's page":              {responding(badRequest + "<title>400 The plain HTTP request was sent to HTTPS port</title>"), 400, "https"},
+			"Node's closed connection":  {responding(""), 502, "https"},
+			"Java's alert":              {responding("\x15\x03\x03\x00\x02\x02\x0a"), 502, "https"},
+			"a plain service":           {strings.Replace(s.upstream, "http", "https", 1), 502, "http"},
+			"a service awaiting a line": {"https://" + testkit.Listen(t, "127.0.0.1:0").Addr().String(), 502, "http"},
+			"an ordinary 400":           {responding(badRequest + "the callback must use HTTPS"), 400, ""},
+			"a stopped service":         {"http://" + testkit.FreeAddress(t), 502, ""},
+		} {
+			g := s.guard("--upstream", c.upstream)
+			answers(t, "http://"+g.address, s.web, c.status, "")
+			_, advice, _ := strings.Cut(g.Stderr.String(), "change the upstream to ")
+			if scheme, _, _ := strings.Cut(advice, ":"); scheme != c.suggested {
+				t.Errorf("%s: the guard suggests %q, want %q:\n%s", name, scheme, c.suggested, g.Stderr.String())
+			}
+		}
+	})
+}
+
+func TestAGuardRefusesASenselessServerName(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t)
+		for flags, says := range map[string]string{
+			"https://orders.example":             "must be one host name",
+			"orders.example:8443":                "must be one host name",
+			"*.example":                          "must be one host name",
+			"a.example,b.example":                "must be one host name",
+			"--upstream-cacert":                  "must be one host name",
+			"orders.example":                     "but the upstream is " + s.upstream, // from the record
+			"::1 --upstream " + s.upstream:       "needs an https upstream",
+			"orders --upstream unix:orders.sock": "needs an https upstream",
+		} {
+			o := jeton(t, s.environment("JETON_TOKEN="+s.guardToken), "", strings.Fields("guard shop/orders --listen 0 --upstream-server-name "+flags)...)
+			if o.code != exitUsage || !strings.Contains(o.stderr, says) {
+				t.Errorf("%s: %+v", flags, o)
+			}
+		}
+	})
 }

@@ -25,6 +25,7 @@ type options struct {
 	identity            *identity.Flag
 	listen, adminListen forward.Address
 	upstream            string
+	upstreamName        string
 	upstreamCA          string
 	trusted             cli.TrustedProxies
 	tls                 string
@@ -88,6 +89,7 @@ the access log.`,
 	flags.Var(&o.listen, "listen", "where callers connect; a port alone means 127.0.0.1")
 	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez, /readyz and /metrics, without authentication")
 	flags.StringVar(&o.upstream, "upstream", "", "`URL` of the service, or unix:PATH (default: the upstream of its record)")
+	flags.StringVar(&o.upstreamName, "upstream-server-name", "", "the `name` in the certificate of an https service (default: the upstream's host)")
 	flags.StringVar(&o.upstreamCA, "upstream-cacert", "", "`file` with the CAs of an https service, instead of the system's; read again when it changes")
 	o.trusted.Register(flags)
 	flags.StringVar(&o.tls, "tls", "", "with auto as the `mode`, serve --listen with a certificate from the cluster, for the host of the service's url")

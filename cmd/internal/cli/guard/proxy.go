@@ -3,6 +3,7 @@ package guard
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"sync/atomic"
@@ -31,6 +32,9 @@ type proxy struct {
 
 // newProxy takes the upstream of --upstream, or nil.
 func newProxy(ctx context.Context, on machine.Machine, o options, given *upstream, log *slog.Logger) (*proxy, error) {
+	if err := checkServerName(o.upstreamName, given); err != nil {
+		return nil, err
+	}
 	cas, err := forward.FollowCAs(ctx, on, o.upstreamCA, log)
 	if err != nil {
 		return nil, err
@@ -39,7 +43,7 @@ func newProxy(ctx context.Context, on machine.Machine, o options, given *upstrea
 	if p.upstream.Store(given); given != nil {
 		socket = given.socket
 	}
-	p.transport = forward.NewTransport(on, forward.TransportOptions{Own: o.listen, Socket: socket, IdleTimeout: upstreamIdleTimeout, Window: upstreamWindow, CAs: cas})
+	p.transport = forward.NewTransport(on, forward.TransportOptions{Own: o.listen, Socket: socket, IdleTimeout: upstreamIdleTimeout, Window: upstreamWindow, CAs: cas, ServerName: o.upstreamName})
 	p.forward = forward.NewHandler(forward.Options{Transport: p, Fail: p.fail, Log: log})
 	return p, nil
 }
@@ -71,7 +75,16 @@ func (p *proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	if response.StatusCode == http.StatusSwitchingProtocols { // is sent without WriteHeader
 		x.status.CompareAndSwap(0, http.StatusSwitchingProtocols)
 	}
+	if response.StatusCode == http.StatusBadRequest && response.Close && upstream.scheme == "http" && upstream.socket == "" {
+		response.Body = badRequestBody{response.Body, p.adviseTLS}
+	}
 	return response, nil
+}
+
+func (p *proxy) adviseTLS() {
+	if p.mayLog() {
+		p.log.Warn("the service responds that it expects TLS; change the upstream to https://" + p.upstream.Load().host)
+	}
 }
 
 func (p *proxy) fail(w http.ResponseWriter, r *http.Request, err error) {
@@ -81,9 +94,17 @@ func (p *proxy) fail(w http.ResponseWriter, r *http.Request, err error) {
 		return
 	case errors.Is(err, forward.ErrOwnAddress): // a service's record may name it for the sake of a proxy in front
 		err = errors.New("the upstream is the guard's own address: give that of the service with --upstream")
+	default:
+		err = fmt.Errorf("%w%s", err, p.upstream.Load().advice(err))
 	}
-	if now := time.Now().Unix(); p.logged.Swap(now) != now {
+	if p.mayLog() {
 		p.log.Error("no response from the upstream, responding with 502", "upstream", p.upstream.Load().String(), "error", exchangeOf(r).secrets().redact(err.Error()))
 	}
 	http.Error(w, http.StatusText(http.StatusBadGateway), http.StatusBadGateway)
+}
+
+// mayLog allows one line about the upstream in each second.
+func (p *proxy) mayLog() bool {
+	now := time.Now().Unix()
+	return p.logged.Swap(now) != now
 }

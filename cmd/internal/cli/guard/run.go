@@ -158,6 +158,7 @@ func (g *process) followUpstream(recorded string) error {
 	upstream, err := parseUpstream(recorded)
 	if err == nil {
 		g.proxy.upstream.Store(upstream)
+		err = checkServerName(g.upstreamName, upstream)
 	}
 	return err
 }

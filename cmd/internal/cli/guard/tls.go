@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net/netip"
 	"sync/atomic"
@@ -49,7 +50,10 @@ func followCertificate(on machine.Machine, certFile, keyFile string, log *slog.L
 		}
 		return err
 	}
-	if err := load(); err != nil {
+	if err := load(); errors.Is(err, fs.ErrPermission) {
+		return nil, nil, fmt.Errorf("--tls-cert and --tls-key: %w; let a group read the files and their directory, "+
+			"and add the guard to that group, under systemd with SupplementaryGroups=; see docs/protect/own-certificates.md", err)
+	} else if err != nil {
 		return nil, nil, fmt.Errorf("--tls-cert and --tls-key: %w", err)
 	}
 	reload := func([]byte) {

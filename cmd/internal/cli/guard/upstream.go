@@ -1,7 +1,9 @@
 package guard
 
 import (
+	"net"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"jeton/cmd/internal/cli"
@@ -37,4 +39,18 @@ func parseUpstreamFlag(text string) (*upstream, error) {
 		return parseUpstream(text)
 	}
 	return &upstream{scheme: "http", host: "localhost", socket: path}, nil
+}
+
+var hostName = regexp.MustCompile(`^\w[\w-]*(\.[\w-]+)*\.?$`)
+
+// checkServerName checks --upstream-server-name. The upstream is nil until it is known.
+func checkServerName(name string, u *upstream) error {
+	switch {
+	case name == "":
+	case !hostName.MatchString(name) && net.ParseIP(name) == nil:
+		return cli.UsageErrorf("--upstream-server-name must be one host name, such as orders.example, without a scheme, a port or a wildcard")
+	case u != nil && u.scheme != "https":
+		return cli.UsageErrorf("--upstream-server-name needs an https upstream, but the upstream is %s: give --upstream https://HOST:PORT, or remove the name", u)
+	}
+	return nil
 }
