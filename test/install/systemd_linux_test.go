@@ -21,7 +21,7 @@ func TestUnderSystemd(t *testing.T) {
 	if _, err := os.Stat("/usr/lib/systemd/systemd"); err != nil || os.Geteuid() != 0 {
 		t.Skip("this test needs root and systemd's programs")
 	}
-	for _, program := range []string{"unshare", "nsenter", "setpriv", "pivot_root", "findmnt", "curl"} {
+	for _, program := range []string{"unshare", "nsenter", "setpriv", "pivot_root", "findmnt", "curl", "openssl"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("this test needs %s", program)
 		}
@@ -98,6 +98,47 @@ func TestUnderSystemd(t *testing.T) {
 			fails systemctl start jeton-renew@var-lib-batch`)
 	})
 
+	t.Run("a guard reloads its team's key, which no other guard can read", func(t *testing.T) {
+		t.Parallel()
+		const page = "../../docs/protect/own-certificates.md"
+		underSystemd(t, program, documented(t, "set_up", page, "Under systemd")+documented(t, "deploy", page, "Renew the certificate")+`
+			issue() {
+				openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=orders \
+					-addext subjectAltName=IP:127.0.0.1 -out fullchain.pem -keyout privkey.pem
+			}
+			serves() { curl -fsS --cacert "$1" https://127.0.0.1:8443/readyz; }
+			install_jeton
+			start_node
+			guard bank/accounts 8080 # it also stands in for the service
+			jeton service create shop/orders --public /readyz
+			cd /etc/ssl
+			issue
+			enrolled guard shop/orders "GUARD_OPTIONS=--listen 8443 --tls-cert $PWD/fullchain.pem --tls-key $PWD/privkey.pem"
+			eventually sh -c 'journalctl -u jeton-guard@shop-orders | grep "permission denied.*SupplementaryGroups="'
+
+			umask 077
+			set_up
+			eventually serves fullchain.pem
+			started=$(pid guard shop/orders)
+			issue
+			fails serves fullchain.pem
+			deploy
+			eventually serves fullchain.pem
+			test "$(pid guard shop/orders)" = "$started"
+			test "$(stat -c '%a %U:%G' /etc/orders-tls/tls.pem)" = '640 root:orders-tls'
+			fails as "$(pid guard bank/accounts)" cat /etc/orders-tls/tls.pem
+			fails grep "^Groups:.*\b$(stat -c %g /etc/orders-tls)\b" "/proc/$(pid guard bank/accounts)/status"
+
+			# Half of a renewal changes nothing, even after a restart.
+			cp fullchain.pem deployed.pem
+			issue
+			cp deployed.pem fullchain.pem
+			fails deploy
+			test "$(ls /etc/orders-tls)" = tls.pem
+			systemctl restart jeton-guard@shop-orders
+			eventually serves deployed.pem`)
+	})
+
 	t.Run("an upgrade separates the guards that shared a user", func(t *testing.T) {
 		t.Parallel()
 		underSystemd(t, program, `
@@ -129,6 +170,22 @@ func TestUnderSystemd(t *testing.T) {
 			install_jeton
 			test "$(pid guard shop/orders)" = "$before"`)
 	})
+}
+
+// documented returns a shell function that runs the commands in a section of a page.
+func documented(t *testing.T, function, page, heading string) string {
+	t.Helper()
+	_, section, _ := strings.Cut(testkit.ReadFile(t, page), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	var body strings.Builder
+	for _, block := range strings.Split(section, "```sh\n")[1:] {
+		commands, _, _ := strings.Cut(block, "```")
+		body.WriteString(commands)
+	}
+	if body.Len() == 0 {
+		t.Fatalf("%s has no commands under %q", page, heading)
+	}
+	return function + "() {\n" + body.String() + "}\n"
 }
 
 // underSystemd runs a story with the functions of testdata/units.sh, on a machine that testdata/systemd.sh boots.
