@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"iter"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -15,7 +16,7 @@ import (
 )
 
 var serviceEditor = &editor{
-	Kind: resource.Services, usual: []string{"url", "allow", "description", "mode"},
+	Kind: resource.Services, usual: []string{"url", "tls", "allow", "description", "mode"},
 	deleting: "Every gateway refuses its requests at once.",
 }
 
@@ -106,6 +107,14 @@ type servicePage struct {
 
 // Mode lets the page share a template with the rows of the list.
 func (p servicePage) Mode() string { return p.Settings.Mode }
+
+// ListenFlags returns the flags with which the suggested guard accepts the service's callers.
+func (p servicePage) ListenFlags() string {
+	if u, err := url.Parse(p.Settings.URL); err == nil && p.Settings.TLS == service.AutoTLS {
+		return "--listen 0.0.0.0:" + cmp.Or(u.Port(), "443") + " --tls auto"
+	}
+	return "--listen 8000"
+}
 
 // IsPerson reports whether a caller is an SSO user.
 func (servicePage) IsPerson(caller string) bool { return person.IsPrincipal(caller) }

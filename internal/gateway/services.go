@@ -13,6 +13,7 @@ import (
 // Service is what a gateway needs of a service's record.
 type Service struct {
 	Name, URL, Upstream string
+	TLS                 string
 	TokenHeader         string `json:"token_header"`
 }
 

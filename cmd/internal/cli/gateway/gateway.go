@@ -128,6 +128,7 @@ read_security, it also warns about names in a requirement that do not exist. Wit
 				return err
 			}
 			warnUnmatched(p, o)
+			warnAutoTLS(p, o.Services)
 			warnUnknownNames(ctx, p, c, draft.Require)
 			return nil
 		})(cmd, args)

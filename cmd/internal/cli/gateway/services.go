@@ -11,6 +11,7 @@ import (
 	"jeton/internal/gateway"
 	"jeton/internal/requirement"
 	"jeton/internal/resource"
+	"jeton/internal/text/shell"
 	"jeton/internal/text/wildcard"
 )
 
@@ -52,6 +53,16 @@ func warnUnmatched(p *cli.Program, o gateway.Options) {
 		pattern = strings.TrimSpace(pattern)
 		if pattern != "" && !slices.ContainsFunc(o.Services, func(s gateway.Service) bool { return wildcard.MatchStars(pattern, s.Name) }) {
 			p.Notef("warning: --services %s matches no service that you may see; jeton service list shows them", cli.Visible(pattern))
+		}
+	}
+}
+
+// warnAutoTLS names the services whose callers trust only certificates that a gateway cannot get.
+func warnAutoTLS(p *cli.Program, services []gateway.Service) {
+	for _, s := range services {
+		if s.TLS != "" {
+			p.Notef("warning: %s has tls: auto, so its callers trust only its guards, and would refuse a gateway at its url; to move it behind this gateway, an administrator runs: %s",
+				cli.Visible(s.Name), cli.Visible(shell.CommandWithFlags("jeton service update", "--tls=", s.Name)))
 		}
 	}
 }
