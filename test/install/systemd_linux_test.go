@@ -67,13 +67,13 @@ func TestUnderSystemd(t *testing.T) {
 			fails sh -c 'find /etc/systemd/system -type l -name "jeton*" | grep .'`)
 	})
 
-	t.Run("the units work from enrolled directories, also after enrolling again", func(t *testing.T) {
+	t.Run("the units work from enrolled directories with automatic TLS, also after enrolling again", func(t *testing.T) {
 		t.Parallel()
 		underSystemd(t, program, `
 			install_jeton
 			start_node
-			jeton service create shop/orders --service-url http://127.0.0.1:8000 --rule 'web: accounts=shop/web'
-			enrolled guard shop/orders "GUARD_OPTIONS=--listen 8000 --upstream $JETON_URL"
+			jeton service create shop/orders --service-url https://127.0.0.1:8000 --tls auto --rule 'web: accounts=shop/web'
+			enrolled guard shop/orders "GUARD_OPTIONS=--listen 0.0.0.0:8000 --tls auto --upstream $JETON_URL"
 			enrolled proxy shop/web PROXY_OPTIONS=shop/orders=8100
 			eventually curl -fsS http://127.0.0.1:8100/livez
 			fails reaches guard shop/orders proxy shop/web

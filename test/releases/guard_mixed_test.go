@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -45,20 +46,27 @@ func startGuardAt(t *testing.T, n *node, guardProgram string) (g *guard, token s
 	over, address := make(chan struct{}), testkit.FreeAddress(t)
 	upstream := httptest.NewServer(guardtest.Service(over))
 	g = &guard{Site: guardtest.Site{T: t, URL: "http://" + address}, node: n}
-	process := exec.CommandContext(t.Context(), guardProgram, "guard", "shop/orders", "--listen", address, "--upstream", upstream.URL)
-	process.Env = []string{"JETON_URL=https://" + n.http, "JETON_CACERT=" + n.path("data", "ca.crt"), "JETON_TOKEN=" + tokenOf("shop/orders")}
-	process.Stderr = &g.log
-	must(t, process.Start())
 	t.Cleanup(func() {
-		_ = process.Wait() // the end of the test's context has killed it
 		close(over)
 		upstream.Close()
 	})
+	n.startClient(&g.log, tokenOf("shop/orders"), guardProgram, "guard", "shop/orders", "--listen", address, "--upstream", upstream.URL)
 	n.until("lends to the guard", func() bool { return g.session().HasLease })
 	return g, tokenOf("shop/web")
 }
 
+// startClient runs a guard or a proxy until the test ends.
+func (n *node) startClient(log *testkit.Log, token, program string, args ...string) {
+	n.t.Helper()
+	process := exec.CommandContext(n.t.Context(), program, args...)
+	process.Env = []string{"JETON_URL=https://" + n.http, "JETON_CACERT=" + n.path("data", "ca.crt"), "JETON_TOKEN=" + token}
+	process.Stderr = log
+	must(n.t, process.Start())
+	n.t.Cleanup(func() { _ = process.Wait() }) // the end of the test's context has killed it
+}
+
 type guardSession struct {
+	Service  string
 	HasLease bool `json:"has_lease"`
 	Cached   int  `json:"cached_credentials"`
 }
@@ -66,6 +74,7 @@ type guardSession struct {
 func (g *guard) session() guardSession {
 	var list struct{ Guards []guardSession }
 	must(g.T, json.Unmarshal(g.node.get("/_jeton/guards"), &list))
+	list.Guards = slices.DeleteFunc(list.Guards, func(s guardSession) bool { return s.Service != "shop/orders" })
 	if len(list.Guards) != 1 {
 		return guardSession{}
 	}
@@ -110,7 +119,11 @@ func (g *guard) wantGuarantee(token string) {
 }
 
 func TestAGuardOfTheLatestReleaseWorksWithNewNodes(t *testing.T) {
-	g, token := startGuarded(t, current(t), release(t, latestRelease))
+	old, next := release(t, latestRelease), current(t)
+	g, token := startGuarded(t, next, old)
+	g.node.command(next, "service", "update", "shop/orders", "--service-url", "https://orders.example", "--tls", "auto")
+	g.wantLeaseDespiteAutoTLS(token, old, next)
+	wantTLSKept(old, g.node)
 	g.wantGuarantee(token)
 }
 

@@ -26,6 +26,7 @@ func TestAHeldClusterReturnsToTheLatestReleaseAfterRealUseAndIsUpgradedAgain(t *
 	m := newMachines(first, people)
 	g, caller := startGuardAt(t, first, next)
 	first.do(http.MethodPut, orders, `{"outage":"1h",`+ordersRules)
+	encrypted := startAutoTLS(first, next)
 	var revoked []string
 	use := func(writer *node) {
 		w.wantHonoured(writer, nodes)
@@ -51,8 +52,10 @@ func TestAHeldClusterReturnsToTheLatestReleaseAfterRealUseAndIsUpgradedAgain(t *
 		}
 	}
 
+	encrypted.wantRefused("release without automatic TLS: upgrade all nodes")
 	holdLevel(nodes...)
 	restartAll(next)
+	encrypted.wantRefused("remove their setting node.max_feature_level")
 	for i := range 1024 { // a shutdown writes no snapshot for fewer entries
 		first.createToken("elastic/kibana", fmt.Sprint("bulk", i), "")
 	}
@@ -80,6 +83,7 @@ func TestAHeldClusterReturnsToTheLatestReleaseAfterRealUseAndIsUpgradedAgain(t *
 	restartAll(next)
 	first.until("is at the level of this build", func() bool { return first.clusterLevel() == fsm.Level })
 	first.command(next, "node", "verify")
+	encrypted.wantCalledThrough(old, caller)
 	g.wantGuarantee(caller)
 }
 

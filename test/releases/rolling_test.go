@@ -64,6 +64,7 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) {
 		wantHonoured(upgraded)
 		wantHonoured(nodes[0])
+		wantNoAutoTLSYet(next, upgraded, nodes[0])
 		if level := upgraded.clusterLevel(); level != latestLevel {
 			t.Errorf("a mixed cluster is at level %d", level)
 		}

@@ -1,0 +1,104 @@
+package releases
+
+import (
+	"io"
+	"net/http"
+	"strings"
+
+	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
+)
+
+// autoTLSGuard is today's guard of shop/stock with --tls auto, which was started before its cluster was upgraded.
+type autoTLSGuard struct {
+	node           *node
+	program, admin string
+	log            testkit.Log
+}
+
+func startAutoTLS(n *node, next string) *autoTLSGuard {
+	g, address := &autoTLSGuard{node: n, program: next, admin: testkit.FreeAddress(n.t)}, testkit.FreeAddress(n.t)
+	upstream := testkit.Serve(n.t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.WriteString(w, r.Header.Get("Remote-User")+" over "+r.Header.Get("X-Forwarded-Proto"))
+	}))
+	n.command(next, "account", "create", "shop/stock")
+	n.command(next, "service", "create", "shop/stock", "--service-url", "https://"+address, "--rule", "web: accounts=shop/web")
+	n.startClient(&g.log, n.command(next, "token", "create", "shop/stock/guard"), next,
+		"guard", "shop/stock", "--tls", "auto", "--listen", address, "--admin-listen", g.admin, "--upstream", upstream.URL)
+	return g
+}
+
+func (g *autoTLSGuard) isReady() bool {
+	status, _ := send(nil, "", http.MethodGet, "http://"+g.admin+"/readyz", "")
+	return status == http.StatusOK
+}
+
+// wantRefused checks that both the guard and the commands say why there is no automatic TLS yet.
+func (g *autoTLSGuard) wantRefused(advice string) {
+	g.node.until("makes the guard log "+advice, func() bool { return strings.Contains(g.log.String(), advice) })
+	if g.isReady() {
+		g.node.t.Error("the guard is ready without a certificate")
+	}
+	wantNoAutoTLSYet(g.program, g.node)
+}
+
+// wantCalledThrough waits for the guard's certificate, and calls the guard through an earlier release's proxy.
+func (g *autoTLSGuard) wantCalledThrough(old, token string) {
+	n, port := g.node, testkit.FreeAddress(g.node.t)
+	n.until("has given the guard a certificate", g.isReady)
+	n.command(g.program, "service", "update", "shop/stock", "--tls", "auto")
+	n.write("root.crt", n.command(g.program, "service", "cert", "shop/stock"))
+	n.startClient(new(testkit.Log), token, old, "proxy", "shop/stock="+port, "--upstream-cacert", n.path("root.crt"))
+	n.until("lets the proxy call the guard", func() bool {
+		_, seen := send(nil, "", http.MethodGet, "http://"+port, "")
+		return seen == "shop/web over https"
+	})
+}
+
+// wantNoAutoTLSYet runs today's commands in a cluster that is old, mixed or held.
+func wantNoAutoTLSYet(next string, nodes ...*node) {
+	for _, n := range nodes {
+		n.write("tls.yml", "services: {lab/wiki: {url: 'https://wiki.example', tls: auto}}\n")
+		for _, line := range []string{
+			"service create lab/new --service-url https://new.example --tls auto",
+			"apply -f tls.yml --yes",
+			"service cert lab/wiki",
+			"service rotate-roots --yes",
+		} {
+			_, stderr, err := n.tryCommand(next, strings.Fields(line)...)
+			if err == nil || !strings.Contains(stderr, "upgrade") {
+				n.t.Errorf("jeton %s at %s: %v\n%s", line, n.name, err, stderr)
+			}
+		}
+	}
+}
+
+// wantLeaseDespiteAutoTLS checks that a guard which does not know tls keeps its cache, and that each program reports the guard.
+func (g *guard) wantLeaseDespiteAutoTLS(token string, programs ...string) {
+	n := g.node
+	n.until("lists the guard's problem", func() bool { return strings.Contains(string(n.get("/_jeton/fleet")), "no_auto_tls") })
+	n.until("lends a decision to the guard", func() bool {
+		status, session := g.Call(http.MethodGet, "/orders", nodetest.Bearer(token)), g.session()
+		return status == http.StatusOK && session.HasLease && session.Cached == 1
+	})
+	for _, program := range programs {
+		if stdout, stderr, _ := n.tryCommand(program, "status"); !strings.Contains(stdout+stderr, "--tls auto") {
+			n.t.Errorf("the status does not report the guard:\n%s\n%s", stdout, stderr)
+		}
+	}
+}
+
+// wantTLSKept changes shop/orders, which has tls: auto, with commands that do not know that key.
+func wantTLSKept(old string, n *node) {
+	n.command(old, "service", "update", "shop/orders", "--description", "updated")
+	n.command(old, "service", "create", "shop/orders", "--replace", "--description", "replaced")
+	n.write("exported.yml", n.command(old, "export"))
+	if _, stderr, err := n.tryCommand(old, "apply", "-f", "exported.yml", "--yes"); err == nil || !strings.Contains(stderr, "tls") {
+		n.t.Errorf("the exported file is not refused for its tls: %v\n%s", err, stderr)
+	}
+	n.write("without.json", `{"services":{"shop/orders":{"url":"https://orders.example",`+ordersRules+`}}`)
+	n.commands(old, []step{{"apply -f without.json --yes", "keeps the fields that this release does not know (tls)"}})
+	if stored := string(n.get(orders)); !strings.Contains(stored, `"tls":"auto"`) {
+		n.t.Errorf("the service is %s", stored)
+	}
+}
