@@ -64,11 +64,15 @@ func (s *shop) compareProxyAndGuard() error {
 
 // startCallersProxy starts `jeton proxy` for the first account in apps.
 func (s *shop) startCallersProxy(upstream string) (address string, pid int, err error) {
+	return s.startCallersProxyOf(orders, upstream)
+}
+
+func (s *shop) startCallersProxyOf(service, upstream string) (address string, pid int, err error) {
 	address, file := freeAddress(), filepath.Join(s.bench.dir, "caller.token")
 	if err := os.WriteFile(file, []byte(strings.TrimPrefix(s.callers[0], "Bearer ")), 0o600); err != nil {
 		return "", 0, err
 	}
-	pid, err = s.start(address, s.build.jeton, "proxy", orders+"="+address, "--to", orders+"="+upstream, "--allow-host", ordersHost,
+	pid, err = s.start(address, s.build.jeton, "proxy", service+"="+address, "--to", service+"="+upstream, "--allow-host", ordersHost,
 		"--account", "apps/service-0", "--token-file", file, "--url", strings.Join(s.authorizer().urls, ","), "--cacert", s.caFile)
 	return address, pid, err
 }

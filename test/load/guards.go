@@ -78,6 +78,11 @@ func (s *shop) addService(name string) (tokenFile string, err error) {
 
 // addServiceWith is addService with an outage time.
 func (s *shop) addServiceWith(name, outage string) (tokenFile string, err error) {
+	return s.addRecord(name, service.Service{URL: "http://" + filepath.Base(name) + ".example", Outage: outage})
+}
+
+// addRecord adds the upstream and the rules of addService to a record, and stores the record.
+func (s *shop) addRecord(name string, record service.Service) (tokenFile string, err error) {
 	rules := map[string]service.Rule{"batch": {Accounts: []string{"batch/*"}}}
 	for i := range accounts {
 		part := i % rulesPerService
@@ -88,9 +93,8 @@ func (s *shop) addServiceWith(name, outage string) (tokenFile string, err error)
 			Paths:    []string{fmt.Sprint("/v0/part-", part), fmt.Sprintf("/v1/part-%d/*/items", part)},
 		}
 	}
-	body, _ := json.Marshal(service.Service{
-		URL: "http://" + filepath.Base(name) + ".example", Upstream: s.bench.service, Mode: service.Enforce, Public: []string{"/healthz"}, Allow: rules, Outage: outage,
-	})
+	record.Upstream, record.Mode, record.Public, record.Allow = s.bench.service, service.Enforce, []string{"/healthz"}, rules
+	body, _ := json.Marshal(record)
 	if _, err := s.do(http.MethodPut, s.nodes[0].url+"/_jeton/service/"+name, string(body)); err != nil {
 		return "", err
 	}

@@ -29,7 +29,7 @@ func measureHeadlines(dir string) error {
 	var seconds [2]float64
 	for i, b := range builds {
 		err := inShop(b, filepath.Join(dir, b.name+"-stampede"), func(s *shop) error {
-			took, err := (&herd{shop: s}).stampede()
+			took, err := (&herd{shop: s}).stampede(stampedeSize)
 			if seconds[i] = took.Seconds(); errors.Is(err, errNoLease) { // that must not hide the other figures
 				seconds[i], err = math.Inf(1), nil
 			}

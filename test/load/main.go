@@ -21,7 +21,7 @@ import (
 
 // parts are measured in this order, those from state to failover on one cluster.
 // peers is one table of guards.
-var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "checks", "proxy", "path", "release", "checksums", "greedy", "outages", "herd", "stampede", "fleet", "overload", "state", "idle", "compare", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "checks", "proxy", "path", "tls", "release", "checksums", "greedy", "outages", "herd", "stampede", "fleet", "overload", "state", "idle", "compare", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -47,7 +47,7 @@ var (
 	crowd        = flag.Int("guards", 100, "time revocations with this many guards, and with ten times as many")
 	guardProfile = flag.String("guard-profile", "", "write a CPU profile of the handler behind a Guard, or of the guards of the part overload, to this `file`")
 
-	herdSize    = flag.Int("herd", 3000, "how many idle guards the part herd has, and the part fleet when it loses a node")
+	herdSize    = flag.Int("herd", 3000, "how many idle guards the part herd has, and the part fleet when it loses a node; the part tls has at most 1900")
 	herdProgram = flag.String("herd-program", "bin/herd", "run idle guards with this `program`")
 	fleetSize   = flag.Int("fleet", 30_000, "the most guards that the part fleet tries")
 	proxies     = flag.Int("proxies", 500, "how many idle proxies the part fleet has")
@@ -109,7 +109,7 @@ func measure(dir string) error {
 		name    string
 		measure func(dir string) error
 	}{
-		{"checks", measureChecks}, {"proxy", measureCallersProxy}, {"path", measurePath}, {"release", measureHeadlines}, {"checksums", measureChecksums},
+		{"checks", measureChecks}, {"proxy", measureCallersProxy}, {"path", measurePath}, {"tls", measureAutoTLS}, {"release", measureHeadlines}, {"checksums", measureChecksums},
 		{"greedy", measureGreed}, {"outages", measureOutages}, {"herd", measureHerds}, {"stampede", measureStampedes}, {"fleet", measureFleet},
 		{"overload", measureOverload},
 	} {

@@ -8,6 +8,7 @@ for commit; do
 	mkdir -p "$out/source/herd"
 	git archive "$commit" | tar -x -C "$out/source"
 	cp test/load/herd/*.go "$out/source/herd"
+	rm "$out/source/herd/autotls.go"
 	"${GO:-go}" -C "$out/source" build -trimpath -buildvcs=false -o "$out/" ./cmd/jeton ./herd
 	rm -r "$out/source"
 done

@@ -22,7 +22,7 @@ func measureStampedes(dir string) error {
 	for _, b := range besideBaseline() {
 		err := inShop(b, filepath.Join(dir, b.name), func(s *shop) error {
 			h := &herd{shop: s}
-			leased, err := h.stampede()
+			leased, err := h.stampede(stampedeSize)
 			if err != nil {
 				return err
 			}
@@ -46,13 +46,13 @@ func measureStampedes(dir string) error {
 }
 
 // stampede returns how long it takes until each guard has had a lease.
-func (h *herd) stampede() (time.Duration, error) {
+func (h *herd) stampede(guards int, flags ...string) (time.Duration, error) {
 	tokenFile, err := h.addService(herdServices[0])
 	if err != nil {
 		return 0, err
 	}
 	began := time.Now()
-	if err := h.add(herdServices[0], tokenFile, stampedeSize, 0); err != nil {
+	if err := h.add(herdServices[0], tokenFile, guards, 0, flags...); err != nil {
 		return 0, err
 	}
 	err = h.waitForLeases()

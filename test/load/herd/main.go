@@ -22,6 +22,12 @@ import (
 
 var sayOK = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok") })
 
+// autotls.go changes these variables.
+var (
+	options          = client.GuardOptions{Logger: slog.New(slog.DiscardHandler)}
+	lacksCertificate = func(client.GuardStatus) bool { return false }
+)
+
 func main() {
 	var (
 		listen    = flag.String("listen", "", "the `address` of this program")
@@ -55,7 +61,7 @@ func main() {
 			t.handlers = append(t.handlers, c.Protect(sayOK, *protect))
 			continue
 		}
-		g, err := c.Guard(services[i%len(services)], sayOK, client.GuardOptions{Logger: slog.New(slog.DiscardHandler)})
+		g, err := c.Guard(services[i%len(services)], sayOK, options)
 		if err != nil {
 			log.Fatal(err)
 		}
@@ -79,7 +85,7 @@ func main() {
 		}
 		lenders := make([]string, len(guards))
 		for i, g := range guards {
-			if status := g.Status(); status.Lease {
+			if status := g.Status(); status.Lease && !lacksCertificate(status) {
 				lenders[i] = status.Node
 			}
 		}
