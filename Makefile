@@ -219,8 +219,9 @@ faults: ## whole nodes that are broken while clients use them: stories in five m
 	cd test && $(GO) test ./faults -v -count 1 -timeout $(FAULTSTIMEOUT) -run Faults \
 		-faults.runs=$(RUNS) -faults.seed=$(SEED) -faults.time=$(TIME)
 
-fleet: ## ten services as processes, through two CA rotations, six faults, a silent resolver and the replacement of all nodes: 10 minutes
-	$(GO) test ./cmd/internal/story/fleet -v -count 1 -timeout 30m -run Unattended -fleet
+# STORY=Unattended runs only the ten services, and STORY=AutoTLS only the stories of --tls auto.
+fleet: ## ten services as processes, through CA rotations, faults and the replacement of all nodes, and --tls auto through an outage and a restore
+	$(GO) test ./cmd/internal/story/fleet -v -count 1 -timeout 30m -run '$(or $(filter-out .,$(STORY)),Unattended|AutoTLS)' -fleet
 
 floods: ## what strangers can do to a node, TIME=5s each: memory, and how long its users wait
 	cd test && $(GO) test ./floods -v -count 1 -timeout $(TIMEOUT) -floods.time=$(TIME)

@@ -76,7 +76,7 @@ func TestAClusterAndItsMachinesRestartWhileTheResolverIsSilent(t *testing.T) {
 		// Everything else restarts, so only the files have the addresses.
 		for _, n := range f.nodes[1:] {
 			n.Kill()
-			n.Start(nodeSettings...)
+			n.Start(f.settings...)
 		}
 		f.startNode(f.nodes[0])
 		f.awaitGreen()

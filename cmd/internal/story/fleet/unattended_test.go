@@ -25,9 +25,9 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-var unattended = flag.Bool("fleet", false, "run the story with real processes")
+var unattended = flag.Bool("fleet", false, "run the long stories with real processes")
 
-// farm is three nodes with names and TLS, and services that each have a guard and a caller's proxy. All are
+// farm is nodes with names and TLS, and services that each have a guard and a caller's proxy. All are
 // processes.
 type farm struct {
 	terminal
@@ -35,6 +35,7 @@ type farm struct {
 	silent          bool // the resolver is silent, so the administrator uses IP addresses
 	dir, caFile     string
 	nodes           []*programtest.Process
+	settings        []string // of the nodes
 	guards, proxies []*agent
 	upstream        string
 }
@@ -51,38 +52,65 @@ type agent struct {
 
 func serviceName(i int) string { return fmt.Sprintf("team%d/api", i) }
 
-// newFarm first creates the services whose machines get copied files, and then those whose machines enroll.
-func newFarm(t *testing.T, dns *dnstest.Server, copied, enrolled int) *farm {
-	f := &farm{dns: dns, dir: t.TempDir()}
+// newEmptyFarm starts the nodes and an upstream, but creates no service.
+func newEmptyFarm(t *testing.T, dns *dnstest.Server, nodes int, settings ...string) *farm {
+	f := &farm{dns: dns, dir: t.TempDir(), settings: append(settings, "-E", "xpack.security.http.ssl.enabled=true")}
 	f.caFile = filepath.Join(f.dir, "ca.crt")
 	f.terminal = terminal{t, func() []string { return append(f.addresses(f.caFile), "JETON_PASSWORD="+programtest.Password) }, "elastic"}
-	for i := range 3 {
+	for i := range nodes {
 		f.nodes = append(f.nodes, f.newNode(i))
 	}
+	f.formCluster()
+	f.upstream = testkit.Serve(t, http.HandlerFunc(serveUpstream)).URL
+	return f
+}
+
+func (f *farm) formCluster() {
 	f.startNode(f.nodes[0], "--bootstrap")
-	f.replace(f.caFile, testkit.ReadFile(t, filepath.Join(f.nodes[0].Dir, "data", "ca.crt")))
+	f.replace(f.caFile, testkit.ReadFile(f.T, filepath.Join(f.nodes[0].Dir, "data", "ca.crt")))
+	f.joinOthers()
+}
+
+// joinOthers lets the other nodes join the first node.
+func (f *farm) joinOthers() {
 	for _, n := range f.nodes[1:] {
 		f.startNode(n, "--join", f.joinToken())
 	}
 	f.awaitGreen()
-	f.upstream = testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		for r.URL.Path == "/stream" && r.Context().Err() == nil {
-			fmt.Fprintln(w, "tick")
-			_ = http.NewResponseController(w).Flush()
-			time.Sleep(200 * time.Millisecond)
-		}
-	})).URL
+}
+
+func serveUpstream(w http.ResponseWriter, r *http.Request) {
+	if r.Header.Get("Upgrade") != "" {
+		w.Header().Set("Connection", "Upgrade")
+		w.Header().Set("Upgrade", "websocket")
+		w.WriteHeader(http.StatusSwitchingProtocols)
+	}
+	for r.URL.Path == "/stream" && r.Context().Err() == nil {
+		fmt.Fprintln(w, "tick")
+		_ = http.NewResponseController(w).Flush()
+		time.Sleep(200 * time.Millisecond)
+	}
+}
+
+// newFarm first creates the services whose machines get copied files, and then those whose machines enroll.
+func newFarm(t *testing.T, dns *dnstest.Server, copied, enrolled int) *farm {
+	f := newEmptyFarm(t, dns, 3, "-E", "xpack.security.authc.token.timeout=30s")
 	for i := range copied + enrolled { // every second service has an outage time
 		service, caller, address := serviceName(i), fmt.Sprintf("team%d/web", i), testkit.FreeAddress(t)
 		f.jeton("account", "create", service)
 		f.jeton("account", "create", caller)
 		f.jeton("service", "create", service, "--url", "http://"+address, "--rule", "web: accounts="+caller, "--outage", []string{"0", "1h"}[i%2])
+		guard := []string{"guard", service, "--listen", address, "--upstream", f.upstream}
+		if i%5 >= 2 { // three of five services use automatic TLS
+			f.jeton("service", "update", service, "--service-url", "https://"+address, "--tls", "auto")
+			guard = append(guard, "--tls", "auto")
+		}
 		start := f.agent
 		if i >= copied {
 			start = f.enrolled
 		}
 		// A stream ends with the value of the token that has opened it, so only the guards' tokens are short-lived.
-		f.guards = append(f.guards, start(service, "1m", "guard", service, "--listen", address, "--upstream", f.upstream))
+		f.guards = append(f.guards, start(service, "1m", guard...))
 		f.proxies = append(f.proxies, start(caller, "1h", "proxy", service+"=0", "--account", caller))
 	}
 	return f
@@ -112,10 +140,8 @@ func (f *farm) addresses(caFile string) []string {
 	return []string{"JETON_URL=" + strings.Join(urls, ","), "JETON_CACERT=" + caFile}
 }
 
-var nodeSettings = []string{"-E", "xpack.security.http.ssl.enabled=true", "-E", "xpack.security.authc.token.timeout=30s"}
-
 func (f *farm) startNode(n *programtest.Process, flags ...string) {
-	n.Start(append(flags, nodeSettings...)...)
+	n.Start(append(flags, f.settings...)...)
 	n.Ready()
 }
 
@@ -258,7 +284,8 @@ func (f *farm) named(parts ...string) {
 	f.Log(f.finding(parts...))
 }
 
-func TestTenServicesRunUnattendedAndTheStatusNamesWhatBreaks(t *testing.T) {
+// runLong plays a story that only `make fleet` runs.
+func runLong(t *testing.T, story func(*dnstest.Server)) {
 	if !*unattended {
 		t.Skip("make fleet runs it")
 	}
@@ -267,7 +294,11 @@ func TestTenServicesRunUnattendedAndTheStatusNamesWhatBreaks(t *testing.T) {
 			t.Error("make fleet needs Linux, unshare, iproute2 and user namespaces")
 		}
 	}()
-	dnstest.Run(t, func(dns *dnstest.Server) { newFarm(t, dns, 5, 5).runUnattended() })
+	dnstest.Run(t, story)
+}
+
+func TestTenServicesRunUnattendedAndTheStatusNamesWhatBreaks(t *testing.T) {
+	runLong(t, func(dns *dnstest.Server) { newFarm(t, dns, 5, 5).runUnattended() })
 }
 
 func (f *farm) runUnattended() {
@@ -278,9 +309,7 @@ func (f *farm) runUnattended() {
 	lost := f.nodes[2]
 	lost.Kill()
 	f.jeton("node", "remove", lost.Name)
-	if err := os.RemoveAll(filepath.Join(lost.Dir, "data")); err != nil {
-		f.Fatal(err)
-	}
+	f.wipe(lost)
 	f.startNode(lost, "--join", f.joinToken())
 	f.awaitGreen()
 	f.jeton(f.remedy("the removed node " + lost.Name)...)
@@ -307,6 +336,14 @@ func (f *farm) runUnattended() {
 	stop = f.keepCalling()
 	f.replaceAllNodes()
 	stop()
+}
+
+func (f *farm) wipe(nodes ...*programtest.Process) {
+	for _, n := range nodes {
+		if err := os.RemoveAll(filepath.Join(n.Dir, "data")); err != nil {
+			f.Fatal(err)
+		}
+	}
 }
 
 func (f *farm) restartNodes() {
