@@ -2,6 +2,9 @@ package kubernetes
 
 import (
 	"bufio"
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
@@ -13,18 +16,19 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 func TestAGuardProtectsTheServiceInItsPod(t *testing.T) {
 	r, shop, other := newRelease(t), newNamespace(t, "shop"), newNamespace(t, "other")
 	r.install("--set", "trustServiceAccounts.enabled=true")
-	r.followGuardManual(shop)
+	orders := r.followGuardManual(shop)
 	r.jeton("account", "create", "shop/checkout")
 	r.jeton("trust", "create", "shop/checkout", "pods", "--issuer", "kubernetes", "--claim", "sub=system:serviceaccount:"+shop.name+":checkout")
-	orders := "http://orders." + shop.name + ".svc:8000"
 	pod := shop.kubectl("get", "pods", "--selector", "app.kubernetes.io/name=orders", "--output", "jsonpath={.items[0].status.podIP}")
 
-	checkout, stranger := r.startCaller(shop, "checkout", orders), r.startCaller(other, "stranger", orders)
+	checkout, stranger := orders.startCaller(shop, "checkout"), orders.startCaller(other, "stranger")
 	checkout.awaitAnswer("200 shop/checkout")
 	if answer := stranger.call(); !strings.HasPrefix(answer, "401") {
 		t.Errorf("a pod of another namespace got %q", answer)
@@ -37,8 +41,8 @@ func TestAGuardProtectsTheServiceInItsPod(t *testing.T) {
 	awaitLocalDecisions(t, pod)
 
 	// Every pod of Jeton is deleted in turn, and so also the one that lends.
-	kept := openStream(t, orders, r.jeton("token", "create", "shop/checkout", "kept"))
-	revoked := openStream(t, orders, r.jeton("token", "create", "shop/checkout", "revoked"))
+	kept := orders.openStream(r.jeton("token", "create", "shop/checkout", "kept"))
+	revoked := orders.openStream(r.jeton("token", "create", "shop/checkout", "revoked"))
 	r.kubectl("rollout", "restart", "statefulset/jeton")
 	r.awaitNodes(3)
 	kept.awaitMore()
@@ -60,11 +64,31 @@ func TestAGuardProtectsTheServiceInItsPod(t *testing.T) {
 	if answers := checkout.answers(); !slices.Equal(answers, []string{"200"}) {
 		t.Errorf("while the pods were replaced, the caller got %s", answers)
 	}
+
+	// Every pod has been replaced, and the root from the start still verifies the guard.
+	if later := orders.openStream(r.jeton("token", "create", "shop/checkout", "later")); bytes.Equal(later.guardKey, kept.guardKey) {
+		t.Error("the new pod's guard has the old pod's key")
+	}
 }
 
-func (r release) followGuardManual(shop *namespace) {
+// guardedService is the service of the manual. Its callers use TLS, and verify the guard with the service's root.
+type guardedService struct {
+	r        release
+	url      string
+	rootFile string
+}
+
+func (r release) followGuardManual(shop *namespace) guardedService {
 	r.t.Helper()
 	r.followManual(shop, "docs/protect/guards-kubernetes.md", "", "orders.yaml")
+	return guardedService{r, "https://orders." + shop.name + ".svc:8000", save(r.t, r.jeton("service", "cert", "shop/orders")+"\n")}
+}
+
+// startCaller starts a caller whose pod has the service's root.
+func (g guardedService) startCaller(n *namespace, pod string) caller {
+	n.t.Helper()
+	n.kubectl("create", "configmap", "service-root", "--from-file", "root.crt="+g.rootFile)
+	return g.r.startCaller(n, pod, "--cacert", "/token/root.crt", g.url)
 }
 
 // followManual runs the blocks of a page that follow a heading, with this story's namespaces and images. It saves
@@ -80,6 +104,7 @@ func (r release) followManual(shop *namespace, path, heading, manifest string) {
 	text := strings.NewReplacer(
 		"--namespace jeton", "--namespace "+r.name,
 		"jeton.svc", r.name+".svc",
+		"shop.svc", shop.name+".svc",
 		"--namespace shop", "--namespace "+shop.name,
 		"serviceaccount:shop:", "serviceaccount:"+shop.name+":",
 		"registry.example/jeton:1.0.0", "jeton-test:current",
@@ -125,20 +150,28 @@ type stream struct {
 	lines atomic.Int64
 	ended atomic.Bool
 	err   error // once ended; nil if the response was complete
+
+	guardKey []byte // the public key in the guard's verified certificate
 }
 
-func openStream(t *testing.T, url, token string) *stream {
+func (g guardedService) openStream(token string) *stream {
+	t := g.r.t
 	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url+"/stream", nil)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(testkit.ReadFile(t, g.rootFile)))
+	verifying := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
+	t.Cleanup(verifying.CloseIdleConnections)
+
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, g.url+"/stream", nil)
 	must(t, err)
 	req.Header.Set("Authorization", "Bearer "+token)
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := verifying.Do(req)
 	must(t, err)
 	t.Cleanup(func() { _ = resp.Body.Close() })
 	if resp.StatusCode != http.StatusOK {
 		t.Fatalf("the stream got %s", resp.Status)
 	}
-	s := &stream{t: t}
+	s := &stream{t: t, guardKey: resp.TLS.PeerCertificates[0].RawSubjectPublicKeyInfo}
 	go func() {
 		defer s.ended.Store(true)
 		lines := bufio.NewScanner(resp.Body)

@@ -12,15 +12,15 @@ import (
 func TestServicesOutlastAnOutage(t *testing.T) {
 	r, shop := newRelease(t), newNamespace(t, "shop")
 	r.install("--set", "trustServiceAccounts.enabled=true")
-	r.followGuardManual(shop)
+	guarded := r.followGuardManual(shop)
 	r.jeton("account", "create", "shop/checkout")
 	r.jeton("trust", "create", "shop/checkout", "pods", "--issuer", "kubernetes", "--claim", "sub=system:serviceaccount:"+shop.name+":checkout")
 	token := r.jeton("token", "create", "shop/checkout", "laptop")
 
-	guarded, gateway := "http://orders."+shop.name+".svc:8000", "http://orders."+r.name+".svc:8000"
+	gateway := "http://orders." + r.name + ".svc:8000"
 	admin := r.newClient(r.ca())
 	for name, keys := range map[string]string{
-		"shop/orders":   `"outage": "1h", "public": ["/healthz"]`,
+		"shop/orders":   `"outage": "1h", "public": ["/healthz"], "tls": "auto", "url": "` + guarded.url + `"`,
 		"front/catalog": `"outage": "1h", "upstream": "http://127.0.0.1:8080", "url": "` + gateway + `"`,
 		"front/ledger":  `"upstream": "http://127.0.0.1:8080", "url": "` + gateway + `/ledger"`,
 	} {
@@ -34,11 +34,11 @@ func TestServicesOutlastAnOutage(t *testing.T) {
 	}
 	r.startOrders("--services", "front/*", "--resolver", "none", "--node", strings.Join(nodes, ","))
 	answers := func(want, url string) func() error {
-		return prints(want, "curl", "--silent", "--max-time", "30", "--write-out", " [%{http_code}]", "--header", "Authorization: Bearer "+token, url)
+		return prints(want, "curl", "--silent", "--max-time", "30", "--write-out", " [%{http_code}]", "--header", "Authorization: Bearer "+token, "--cacert", guarded.rootFile, url)
 	}
 	const admitted = "shop/checkout [200]"
 	eventually(t, "the strict service admits its caller", answers(admitted, gateway+"/ledger"))
-	checkout := r.startCaller(shop, "checkout", guarded)
+	checkout := guarded.startCaller(shop, "checkout")
 	checkout.awaitAnswer("200 shop/checkout")
 	awaitLocalDecisions(t, shop.kubectl("get", "pods", "--selector", "app.kubernetes.io/name=orders", "--output", "jsonpath={.items[0].status.podIP}"))
 
@@ -58,8 +58,8 @@ func TestServicesOutlastAnOutage(t *testing.T) {
 		t.Errorf("while the majority was lost, the guard's caller got %s", got)
 	}
 
-	// The new pod's guard knows no caller, and asks the node that is left.
+	// The new pod's guard has no certificate and knows no caller, so it asks the node that is left.
 	shop.kubectl("rollout", "restart", "deployment/orders")
 	shop.kubectl("rollout", "status", "deployment/orders")
-	eventually(t, "the new guard admits a caller", answers(admitted, guarded))
+	eventually(t, "the new guard admits a caller", answers(admitted, guarded.url))
 }

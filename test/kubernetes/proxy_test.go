@@ -9,8 +9,8 @@ import (
 func TestAJobCallsAServiceThroughItsProxy(t *testing.T) {
 	r, shop := newRelease(t), newNamespace(t, "shop")
 	r.install("--set", "trustServiceAccounts.enabled=true")
-	r.followGuardManual(shop)
-	eventually(t, "the guard demands a token", prints("401", "curl", "--silent", "--max-time", "5", "--write-out", "%{http_code}", "http://orders."+shop.name+".svc:8000"))
+	orders := r.followGuardManual(shop)
+	eventually(t, "the guard demands a token", prints("401", "curl", "--silent", "--max-time", "5", "--write-out", "%{http_code}", "--cacert", orders.rootFile, orders.url))
 
 	r.followManual(shop, "docs/call/callers.md", "\n## In Kubernetes\n", "checkout.yaml")
 	if answer := shop.kubectl("logs", "job/checkout", "--container", "checkout"); strings.TrimSpace(answer) != "shop/checkout" {

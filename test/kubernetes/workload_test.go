@@ -91,13 +91,14 @@ type caller struct {
 	curl string
 }
 
-func (r release) startCaller(n *namespace, pod, url string) caller {
+// startCaller starts a caller. If the namespace has the ConfigMap service-root, the pod has its files in /token.
+func (r release) startCaller(n *namespace, pod string, curlArgs ...string) caller {
 	n.t.Helper()
-	c := caller{n, pod, `curl --silent --max-time 10 --output /tmp/body.$$ --write-out '%{http_code}\n' --header "Authorization: Bearer $(cat /token/jwt)" ` + url}
+	c := caller{n, pod, `curl --silent --max-time 10 --output /tmp/body.$$ --write-out '%{http_code}\n' --header "Authorization: Bearer $(cat /token/jwt)" ` + strings.Join(curlArgs, " ")}
 	n.apply(`{apiVersion: v1, kind: ServiceAccount, metadata: {name: checkout}}`)
 	n.apply(fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s}, spec: {serviceAccountName: checkout, terminationGracePeriodSeconds: 1,
 		containers: [{name: curl, image: jeton-test-tools, imagePullPolicy: Never, command: [sh, -c, %q], %s, volumeMounts: [{name: token, mountPath: /token}]}],
-		volumes: [{name: token, projected: {sources: [{serviceAccountToken: {path: jwt, audience: "https://%s:9200"}}]}}]}}`,
+		volumes: [{name: token, projected: {sources: [{serviceAccountToken: {path: jwt, audience: "https://%s:9200"}}, {configMap: {name: service-root, optional: true}}]}}]}}`,
 		pod, "while sleep 0.2; do "+c.curl+"; done", restricted, r.host()))
 	n.kubectl("wait", "--for", "condition=Ready", "pod/"+pod, "--timeout", patience.String())
 	return c

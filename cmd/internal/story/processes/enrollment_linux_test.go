@@ -189,19 +189,16 @@ func TestANewTeamMemberConnectsTwoMachinesAndLeaves(t *testing.T) {
 		platform.jeton("", "role-mapping", "create", "shop", "--group", "shop", "--role", "shop-team")
 		provider.Set(testissuer.Behavior{IDToken: testissuer.Claims{"sub": "1", "email": "pat@example.com", "email_verified": true, "groups": []string{"shop"}}})
 
-		certificate := testkit.CompanyCertificate(t, m.address(2))
-		trusted := "SSL_CERT_FILE=" + certificate.CA // the company's CA is one of the system's
-		server, caller, laptop := m.host(2), m.host(3, trusted), m.host(4, trusted)
+		server, caller, laptop := m.host(2), m.host(3), m.host(4)
 		laptop.signIn(provider, url, caFile)
 		laptop.jeton("", "account", "create", "shop/orders")
 		laptop.jeton("", "account", "create", "shop/web")
 		laptop.jeton("", "service", "create", "shop/orders", "--rule", "web: accounts=shop/web", "--rule", "team: people=shop-team")
-		platform.jeton("", "service", "update", "shop/orders", "--service-url", "https://"+m.address(2)+":8443")
+		platform.jeton("", "service", "update", "shop/orders", "--service-url", "https://"+m.address(2)+":8443", "--tls", "auto")
 
 		dir := filepath.Join(t.TempDir(), "shop-orders")
 		server.jeton(laptop.jeton("", "token", "create", "shop/orders/api1", "--enroll"), "enroll", dir)
-		server.start(regexp.MustCompile(`ready`), "guard", "shop/orders", "--identity", dir, "--listen", "0.0.0.0:8443", "--upstream", "unix:"+greeter(t),
-			"--tls-cert", certificate.Certificate, "--tls-key", certificate.Key)
+		server.start(regexp.MustCompile(`ready`), "guard", "shop/orders", "--identity", dir, "--listen", "0.0.0.0:8443", "--tls", "auto", "--upstream", "unix:"+greeter(t))
 
 		dir = filepath.Join(t.TempDir(), "shop-web")
 		caller.jeton(laptop.jeton("", "token", "create", "shop/web/web1", "--enroll"), "enroll", dir)
