@@ -39,10 +39,9 @@ var rows = map[string]row{
 	"PUT,POST /_security/user/_password":            changesItsPassword,
 	"PUT,POST /_security/user/{username}/_password": changesItsPassword,
 
-	"GET /_jeton/addresses": reads,
-	"GET /_jeton/renewal":   reads,
-	"POST /_jeton/renewal":  {play: renewsAndCopies},
-
+	"GET /_jeton/addresses":      reads,
+	"GET /_jeton/renewal":        reads,
+	"POST /_jeton/renewal":       {play: renewsAndCopies},
 	"POST /_jeton/enrollment":    {play: enrollsAndCopies, fresh: true},
 	"GET /_jeton/ca/certificate": reads,
 
@@ -52,6 +51,7 @@ var rows = map[string]row{
 	"GET /_jeton/check/{namespace}/{name}/{path}": {play: callEverything(byPath), fresh: true},
 	"POST " + servicePath + "/_lease":             {play: reportAndOpenSessions, fresh: true},
 	"POST " + servicePath + "/_recheck":           {play: borrowByRechecks, fresh: true},
+	"GET " + servicePath + "/_root":               {play: readsEveryRoot, fresh: true},
 
 	// The fleet.
 	"POST /_jeton/fleet/proxy/{namespace}/{name}": {play: reportProxies, fresh: true},
