@@ -31,6 +31,7 @@ type holder struct {
 	host        *host
 	contact     contact
 	cutAt       time.Time // zero unless it is partitioned from the nodes
+	deniedRoot  time.Time // when it has last refused a certificate while no login could return a root
 	metOutage   time.Time // when it has last called a guard that may have reached no node
 }
 

@@ -120,7 +120,7 @@ func (e *estate) call(at *entrance, who caller, with *http.Client, base string, 
 			c.Refused = resp.Header.Get("X-Jeton-Proxy-Error") == "login_failed"
 		}
 	}
-	if e.excusesHandshake(who, c, outcome) {
+	if e.excusesHandshake(who, c.Sent, resp, outcome) {
 		return
 	}
 	e.judge(at, process, who, c, outcome)

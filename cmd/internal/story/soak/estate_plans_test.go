@@ -108,6 +108,7 @@ var directedTLSPlans = map[string]func(*estate){
 		e.callEverywhere()
 		e.cutOff(e.guards[1], cut{fromNodes: true, resets: true})
 		e.cutOffCaller(e.holders[0], cut{fromNodes: true, resets: true})
+		time.Sleep(time.Second) // or the guard might have heard of the rotation
 		rotateRoots(e.run)
 		e.learnRoots()
 		for _, h := range e.holders[1:3] { // they must now refuse the partitioned guard

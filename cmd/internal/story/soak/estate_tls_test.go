@@ -17,6 +17,9 @@ import (
 // catchingUp is how long guards and callers may take to follow a new root or host, once they can reach a node.
 const catchingUp = 10 * time.Second
 
+// lookUpPause is the longest pause between the logins of a caller that keeps refusing the same certificate.
+const lookUpPause = time.Minute
+
 // unverified is for the probes of credentials, which must reach a guard whatever it serves. checkCertificate
 // verifies the certificate separately.
 var unverified = &tls.Config{InsecureSkipVerify: true}
@@ -60,7 +63,12 @@ func (e *estate) canLogIn(f *tokenFile) bool {
 
 // getsRoot reports whether a login of the holder would return a root. It needs the run's lock.
 func (e *estate) getsRoot(h *holder) bool {
-	return h.cutAt.IsZero() && e.canLogIn(h.token) && e.history.Present().RootAtLogin(h.token.secret, h.only, h.guard.service, time.Now()) != spec.Root{}
+	return h.cutAt.IsZero() && e.canLogIn(h.token) && e.isOwedRoot(h)
+}
+
+// isOwedRoot reports whether the holder's service has `tls: auto` and admits the holder. It needs the run's lock.
+func (e *estate) isOwedRoot(h *holder) bool {
+	return e.history.Present().RootAtLogin(h.token.secret, h.only, h.guard.service, time.Now()) != spec.Root{}
 }
 
 // noteFirstLogin is for a caller that starts, and so knows no earlier root.
@@ -75,7 +83,7 @@ func (e *estate) noteFirstLogin(h *holder) {
 // handshakeOf returns what a holder and its guard know about each other. It needs the run's lock.
 func (e *estate) handshakeOf(h *holder, sent time.Time) spec.Handshake {
 	informed := h.contact.informed
-	if e.getsRoot(h) && sent.Sub(h.contact.hindered) > catchingUp {
+	if e.getsRoot(h) && sent.Sub(h.contact.hindered) > catchingUp && sent.Sub(h.deniedRoot) > lookUpPause {
 		informed = sent.Add(-catchingUp)
 	}
 	return spec.Handshake{
@@ -85,21 +93,27 @@ func (e *estate) handshakeOf(h *holder, sent time.Time) spec.Handshake {
 }
 
 // excusesHandshake reports whether a holder has refused its guard's certificate, and was allowed to. It fails the
-// run if a call has passed although the holder had to refuse the certificate.
-func (e *estate) excusesHandshake(who caller, c spec.Call, outcome string) bool {
+// run if the guard has responded although the holder had to refuse the certificate. resp is nil after an error.
+func (e *estate) excusesHandshake(who caller, sent time.Time, resp *http.Response, outcome string) bool {
 	if !e.autoTLS || who.holder == nil {
 		return false
 	}
 	var want spec.Verdict
-	e.locked(func() { want = e.history.Connects(e.handshakeOf(who.holder, c.Sent), time.Now()) })
-	if want == spec.MustFail && c.Got.Passes {
+	e.locked(func() { want = e.history.Connects(e.handshakeOf(who.holder, sent), time.Now()) })
+	reached := resp != nil && resp.Header.Get("X-Jeton-Proxy-Error") == ""
+	if want == spec.MustFail && reached {
 		e.fail("safe: %s has sent its token to a guard that cannot have the right certificate", who.holder.name)
 	}
-	if want == spec.MustPass || !strings.Contains(outcome, "certificate") {
+	if want == spec.MustPass || reached || !strings.Contains(outcome, "certificate") {
 		return false
 	}
 	e.count(want)
-	e.locked(func() { delete(who.holder.guard.known, who) }) // the guard does not see the holder's next token
+	e.locked(func() {
+		delete(who.holder.guard.known, who) // the guard does not see the holder's next token
+		if !e.isOwedRoot(who.holder) {
+			who.holder.deniedRoot = time.Now()
+		}
+	})
 	return true
 }
 

@@ -32,7 +32,8 @@ func (r *run) sawRoot(want spec.Root, pem, where string) {
 	}
 	for other, known := range r.roots {
 		if (other == want) != (known.pem == pem) {
-			r.fail("%s: %s must return the root %+v, but whether it returns %+v is %t", brokenBy(other != want), where, want, other, other != want)
+			r.fail("%s: %s must return the root %+v, but compared with %+v, its bytes are %s", brokenBy(other != want), where, want, other,
+				map[bool]string{true: "the same", false: "different"}[known.pem == pem])
 		}
 	}
 	if _, known := r.roots[want]; known || pem == "" {
