@@ -1,12 +1,10 @@
 package client
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"sync"
@@ -15,14 +13,10 @@ import (
 
 // Client.Transport and jeton proxy share this file.
 
-// Each login that looks for a service's new url or root uses up an access token. Failed verifications cause
-// lookUpBurst logins at once, and then one in each lookUpEvery.
-const lookUpBurst, lookUpEvery = 10, 30 * time.Second
-
 var errNeedsHTTPS = errors.New("the service has tls: auto, so it gets no token over http")
 
-// A destination is a service's url and root, with the connections that this root has verified. It is no part of a
-// grant, so that an older token cannot bring back an older root.
+// A destination is a service's url and root, with the connections that this root has verified. It is stored
+// separately from grants, so that an older token cannot bring back an older root.
 type destination struct {
 	url  *url.URL // nil until a login has named it
 	root string   // PEM; empty without tls: auto
@@ -31,10 +25,7 @@ type destination struct {
 	pool    http.RoundTripper // nil until a request needs it
 	expires time.Time         // of the first certificate in pool to expire; zero before any handshake
 
-	issuer     string // of the certificate that has caused the last look-up
-	pause      time.Duration
-	nextLookUp time.Time // for the same issuer
-	refilled   time.Time // when a whole burst is allowed again
+	lookUps lookUpLimiter // guarded by tokenSource.mu
 }
 
 // learn records the url and the root from a login. A login without a url changes nothing, because an owner who
@@ -47,6 +38,9 @@ func (s *tokenSource) learn(serviceURL, root string) error {
 	if old := s.destination.Load(); old.url == nil || *old.url != *u || old.root != root {
 		s.destination.Store(&destination{url: u, root: root})
 		go old.closeIdleConnections() // closing can block; busy connections end by their idle timeout
+		if old.url != nil {
+			s.log.Info("the service has a new url or root", "url", serviceURL, "auto_tls", root != "")
+		}
 	}
 	return nil
 }
@@ -90,82 +84,4 @@ func closeIdle(transport http.RoundTripper) {
 	if closer, ok := transport.(interface{ CloseIdleConnections() }); ok {
 		closer.CloseIdleConnections()
 	}
-}
-
-// deliver sends a request to the latest destination. After a failed verification it logs in, and retries a
-// repeatable request if the destination has changed.
-func (s *tokenSource) deliver(ctx context.Context, repeatable bool, send func(*destination) (*http.Response, error)) (*http.Response, error) {
-	d := s.destination.Load()
-	resp, err := send(d)
-	if d == nil || err == nil {
-		return resp, err
-	}
-	if !isUnverified(err) {
-		return nil, d.explain(err)
-	}
-	s.mu.Lock()
-	// In an outage, the next login is at most urgentPause away.
-	if s.running == nil && !isOutage(s.err) && s.destination.Load() == d && d.mayLookUp(err) {
-		s.due = s.now()
-	}
-	s.mu.Unlock()
-	if next := s.awaitDestination(ctx); next != d && repeatable {
-		resp, err = send(next)
-		return resp, next.explain(err)
-	} else if next != d {
-		return nil, fmt.Errorf("%w; the service's url or root has just changed, so retry the request", err)
-	}
-	return nil, d.explain(err)
-}
-
-// awaitDestination waits for a login that is due or in progress, but only briefly, because the nodes may hang.
-func (s *tokenSource) awaitDestination(ctx context.Context) *destination {
-	st := s.poll(ctx, false)
-	_, _ = s.await(ctx, st, time.After(st.began.Add(loginPatience).Sub(s.now())))
-	return s.destination.Load()
-}
-
-// isUnverified reports whether a request was not sent, because the server has not proved that it is the service.
-func isUnverified(err error) bool {
-	var plain tls.RecordHeaderError // it has a Conn only at the start of a handshake
-	return errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, &plain) && plain.Conn != nil || errors.Is(err, errNeedsHTTPS)
-}
-
-// mayLookUp reports whether a failed verification may cause a login. A lasting wrong certificate backs off to
-// maxPause. That leaves room in the burst for a certificate from a new issuer, which is how a new root appears.
-func (d *destination) mayLookUp(err error) bool {
-	issuer := ""
-	if failed := new(tls.CertificateVerificationError); errors.As(err, &failed) && len(failed.UnverifiedCertificates) > 0 {
-		issuer = string(failed.UnverifiedCertificates[0].RawIssuer)
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	now := time.Now()
-	used := max(d.refilled.Sub(now), 0) + lookUpEvery
-	if used > lookUpBurst*lookUpEvery || issuer == d.issuer && now.Before(d.nextLookUp) {
-		return false
-	}
-	if issuer != d.issuer || now.Sub(d.nextLookUp) > maxPause {
-		d.issuer, d.pause = issuer, 0
-	}
-	d.pause = min(max(2*d.pause, minPause), maxPause)
-	d.nextLookUp, d.refilled = now.Add(d.pause), now.Add(used)
-	return true
-}
-
-// explain adds a remedy to the error of a failed handshake.
-func (d *destination) explain(err error) error {
-	var invalid x509.CertificateInvalidError
-	var alert *net.OpError
-	switch {
-	case d.root != "" && errors.As(err, &alert) && alert.Op == "remote error":
-		return fmt.Errorf("%w; the guard may have no valid certificate, so check its log and 'jeton status'", err)
-	case d.root == "" && errors.As(err, new(x509.UnknownAuthorityError)):
-		return fmt.Errorf("%w; if the guard runs with --tls auto, the service needs a rule for this caller, and 'jeton service update --tls auto' by an administrator", err)
-	case d.root == "", !isUnverified(err), errors.Is(err, errNeedsHTTPS):
-		return err
-	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		return fmt.Errorf("%w; check this machine's clock, and with 'jeton status' that the guard can replace its certificate", err)
-	}
-	return fmt.Errorf("%w; the service has tls: auto, so check that its own guard listens at this address with --tls auto, and that guard and caller both reach a node", err)
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"fmt"
 	"net/http"
 	"testing"
@@ -17,7 +18,7 @@ import (
 func reaches(s *tokenSource, issuer string) bool {
 	_, err := s.deliver(context.Background(), true, func(to *destination) (*http.Response, error) {
 		if to.root != issuer {
-			return nil, &tls.CertificateVerificationError{UnverifiedCertificates: []*x509.Certificate{{RawIssuer: []byte(issuer)}}}
+			return nil, &tls.CertificateVerificationError{UnverifiedCertificates: []*x509.Certificate{{Issuer: pkix.Name{CommonName: issuer}}}}
 		}
 		return new(http.Response), nil
 	})
@@ -46,6 +47,16 @@ func TestALastingImpostorCausesFewLogins(t *testing.T) {
 		}
 		if logins > 50 {
 			t.Errorf("changing certificates cause %d logins in 20 minutes", logins)
+		}
+	})
+}
+
+func TestAServicesOwnBrokenCertificateCausesNoLogin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		logins := 0
+		s := sourceOfRoots(t, func() (string, error) { logins++; return "", nil })
+		if reaches(s, "the company's CA"); logins != 1 {
+			t.Errorf("the caller has logged in %d times", logins)
 		}
 	})
 }

@@ -44,14 +44,14 @@ func (g *Guard) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 }
 
 // certificateState keeps a Guard's certificate across sessions. Like guardState, it does no I/O, and its events run
-// under Guard.mu. Its messages travel with those of the lease, which therefore also set the pace of its retries.
+// under Guard.mu. Certificate requests are part of lease requests, so a failed request is retried with the next renewal.
 type certificateState struct {
 	current      *tls.Certificate // nil before the first
 	profile      string           // of current
 	due, expires instant
 
-	// nextKey waits for its certificate. Each certificate has a new key, because every client sees the certificate,
-	// and could otherwise keep using a stolen key.
+	// nextKey is the key of the pending request. Each certificate has a new key, so a stolen key expires with its
+	// certificate.
 	nextKey *ecdsa.PrivateKey
 	failure error // of the latest request
 }
@@ -75,7 +75,7 @@ func (c *certificateState) received(r *certificateResponse, now instant) (e effe
 	previous := c.failure
 	switch c.failure = c.apply(r, now); {
 	case c.failure == nil && previous != nil:
-		e.log(slog.LevelInfo, "the cluster issues certificates to this guard again")
+		e.log(slog.LevelInfo, "the cluster now issues certificates to this guard")
 	case c.failure == nil, previous != nil && previous.Error() == c.failure.Error():
 	case now.before(c.expires):
 		e.log(slog.LevelWarn, "this guard cannot replace its certificate, and keeps trying", "expires", c.current.Leaf.NotAfter, "reason", c.failure.Error())

@@ -32,6 +32,7 @@ const loginTimeout = time.Minute
 // verifies for the host of the service's url, whichever address you request. Requests then use a copy of base
 // without its TLS settings, so base must be nil, an [*http.Transport], or from [WrapTransport]. After a failed
 // verification it logs in again to look for a new root, and retries the request if its body allows that.
+// Jeton gives the root only to a caller that the service admits, so all this begins with the first such login.
 //
 // Otherwise, every server that you call through it receives the token. A redirect gets the token only while
 // scheme, host and port stay the same.

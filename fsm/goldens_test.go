@@ -226,7 +226,7 @@ func goldenGivenSnapshotWith(add func(*snapshot)) func() *snapshot {
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
 	golden := goldenIntegritySnapshot()
-	golden.state.rootSecret = goldenRootSecret
+	golden.state.rootSecret = new(Sensitive(goldenRootSecret))
 	return golden
 }
 

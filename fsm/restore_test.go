@@ -63,7 +63,7 @@ func TestEveryFieldOfAStateIsInItsSnapshot(t *testing.T) {
 		"guarded":          func(s *State) { s.guarded = nil },
 		"enrollments":      func(s *State) { s.enrollments = nil },
 		"repairs":          func(s *State) { s.repairs = nil },
-		"rootSecret":       func(s *State) { s.rootSecret = "" },
+		"rootSecret":       func(s *State) { s.rootSecret = nil },
 		"budget":           func(s *State) { s.budget = budgetSetting{} },
 		"tokenSettings":    func(s *State) { s.tokenSettings = nil },
 	}

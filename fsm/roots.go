@@ -7,7 +7,12 @@ const RootsLevel = 15
 
 // RootSecret returns the secret from which nodes derive the root certificate of each service, or "" before it is
 // first needed. Backups leave it out, because whoever has the secret can pose as any service.
-func (s *State) RootSecret() Sensitive { return s.rootSecret }
+func (s *State) RootSecret() Sensitive {
+	if s.rootSecret == nil {
+		return ""
+	}
+	return *s.rootSecret
+}
 
 // CreateRootSecret stores the first RootSecret. Several nodes may propose a secret at once, and the first wins.
 type CreateRootSecret struct {
@@ -18,10 +23,10 @@ type CreateRootSecret struct {
 func (c CreateRootSecret) LogValue() slog.Value { return printed(c) }
 
 func (c *CreateRootSecret) apply(next *State) Code {
-	if next.rootSecret != "" {
+	if next.RootSecret() != "" {
 		return Exists
 	}
-	next.rootSecret = c.Secret
+	next.rootSecret = &c.Secret
 	return OK
 }
 
@@ -34,9 +39,9 @@ type RotateRootSecret struct {
 func (c RotateRootSecret) LogValue() slog.Value { return printed(c) }
 
 func (c *RotateRootSecret) apply(next *State) Code {
-	if next.rootSecret == c.Secret {
+	if next.RootSecret() == c.Secret {
 		return Unchanged
 	}
-	next.rootSecret = c.Secret
+	next.rootSecret = &c.Secret
 	return OK
 }

@@ -55,7 +55,7 @@ type line struct {
 
 	Repair *Repair `json:"repair,omitempty"`
 
-	RootSecret Sensitive `json:"root_secret,omitempty"`
+	RootSecret *Sensitive `json:"root_secret,omitempty"`
 
 	Restored *Restored   `json:"restored,omitempty"`
 	Stage    *stageMeta  `json:"stage,omitempty"`
@@ -342,7 +342,7 @@ func (l *line) into(s *State, m *memory) error {
 		s.enrollments = put(s.enrollments, l.Enrollment)
 	case l.Repair != nil:
 		s.repairs = put(s.repairs, l.Repair)
-	case l.RootSecret != "":
+	case l.RootSecret != nil:
 		s.rootSecret = l.RootSecret
 	case l.Restored != nil:
 		s.restored = l.Restored

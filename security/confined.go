@@ -37,8 +37,8 @@ func (id Identity) mayIntrospect(owner Identity) bool {
 	return owner.Service == "" || id.ServiceAccount && id.Username == owner.Service || id.May(account.ActionPutServiceAccount)
 }
 
-// withDestination adds how to reach the service to which a token is confined, if that admits its owner. A caller must
-// never get the url without the root that goes with it, or it would trust its usual CAs.
+// withDestination adds how to reach the service to which a token is confined, if the service admits the token's owner.
+// A caller must never get the url without the root that goes with it, or it would trust its usual CAs.
 func (o *oauthServer) withDestination(ctx context.Context, t IssuedToken, owner Identity) (IssuedToken, error) {
 	state := o.state.Current()
 	p := o.directory.admitting(state, owner)

@@ -14,6 +14,9 @@ import (
 	"jeton/security/service"
 )
 
+// actionCertificate is the audit log's name for getting a certificate, which outlasts the revocation of its token.
+const actionCertificate = actionGuard + "/certificate"
+
 const (
 	// certificateLife is added to the service's outage time. Guards replace their certificates every ten minutes,
 	// and the rest is a margin for clocks and for failed replacements.
@@ -26,7 +29,7 @@ const (
 var (
 	errNoHost        = errors.New("the service has no url, whose host the certificate must name: an administrator sets it with `jeton service update --service-url`")
 	errNoRootsLevel  = errors.New("the cluster cannot issue certificates yet: upgrade all of its nodes, and remove their setting node.max_feature_level")
-	errNoSigningTime = errors.New("the node cannot reach a majority, so it signs only for a guard without a certificate, and only within the service's outage time")
+	errNoSigningTime = errors.New("the node cannot reach a majority, so it signs only for a guard without a certificate, and only within the service's outage time: see `jeton status`")
 	errGuardRevoked  = errors.New("the guard's credential is no longer valid")
 	errManySigned    = errors.New("the guards of this namespace request more certificates than a node signs for it")
 )
@@ -100,13 +103,14 @@ func (s *Service) signCertificate(ctx context.Context, who Identity, name string
 	if outageLeft > 0 { // the profile then differs from the usual profile, so the guard replaces this certificate soon
 		profile.lifetime = outageLeft
 	}
+	s.audit.access(ctx, who, actionCertificate, nil)
 	der, err := profile.ca.Sign(key, profile.host, s.now(), profile.lifetime)
 	return lending.Certificate{Profile: profile.String(), DER: der, Lifetime: profile.lifetime.Milliseconds()}, err
 }
 
 // stateForSigning returns a state in which the guard's credential is valid. A request can be delayed, so without this
-// check, a revoked token could get a certificate from the root that has replaced the stolen root. outageLeft is zero
-// unless only the service's outage time vouches for the state.
+// check, a revoked token could get a certificate from the root that has replaced the stolen root. outageLeft is the
+// remaining outage time if the state is stale, and otherwise zero.
 func (s *Service) stateForSigning(ctx context.Context, who Identity, name string, replaces bool) (state *fsm.State, outageLeft time.Duration, err error) {
 	permit := s.replica.Permit()
 	read, err := s.replica.DecideHow(ctx, func(candidate *fsm.State) (bool, error) {
@@ -125,7 +129,7 @@ func (s *Service) stateForSigning(ctx context.Context, who Identity, name string
 	return state, outageLeft, nil
 }
 
-// tlsProblem returns what the fleet's list says about a guard that has got this result of certify, or "".
+// tlsProblem returns the fleet problem for a result of certify, or "".
 func (s *Service) tlsProblem(name string, certificate *lending.Certificate) string {
 	if certificate != nil && certificate.Refusal != "" {
 		return jetonfleet.NoCertificate

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/budget"
@@ -52,6 +54,8 @@ type proposer struct {
 	directory *directory
 	// acknowledged is an index whose barrier has ended. That covers all earlier revocations too.
 	acknowledged *atomic.Uint64
+	// creatingRoots lets one request at a time propose the first root secret.
+	creatingRoots *semaphore.Weighted
 }
 
 func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (code fsm.Code, again bool, err error) {

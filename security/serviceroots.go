@@ -57,11 +57,24 @@ func (s *Service) RotateServiceRoots(ctx context.Context, who Identity) error {
 // newRootSecret has at least 256 random bits, like the keys that are derived from it.
 func newRootSecret() fsm.Sensitive { return fsm.Sensitive(rand.Text() + rand.Text()) }
 
+// createRootSecret writes one log entry, even if all guards ask at once, as they do after a restore.
+func (p *proposer) createRootSecret(ctx context.Context) error {
+	if p.creatingRoots.Acquire(ctx, 1) != nil {
+		return &NotReadyError{Reason: "the roots of services are being created; try again in a moment"}
+	}
+	defer p.creatingRoots.Release(1)
+	if p.state.Current().RootSecret() != "" {
+		return nil
+	}
+	// The secret is this node's change, which needs no privilege of the caller.
+	_, err := p.outcomeOf(WithRequest(ctx, nil), &fsm.CreateRootSecret{Secret: newRootSecret()})
+	return err
+}
+
 // serviceCA returns the CA of a service. It creates the cluster's secret if no service has needed that before.
 func (p *proposer) serviceCA(ctx context.Context, state *fsm.State, of *policy) (*serviceca.CA, error) {
 	if state.RootSecret() == "" {
-		// The secret is this node's change, which needs no privilege of the caller.
-		if _, err := p.outcomeOf(WithRequest(ctx, nil), &fsm.CreateRootSecret{Secret: newRootSecret()}); err != nil {
+		if err := p.createRootSecret(ctx); err != nil {
 			return nil, err
 		}
 		state = p.state.Current()

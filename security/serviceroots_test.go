@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -51,12 +52,17 @@ func TestARequestThatOutlastsItsTokenGetsNoCertificateFromTheNewRoot(t *testing.
 	n := oneNode(t)
 	n.putService(ordersName, ordersWithAutoTLS)
 	attacker := n.expectAccepted(n.tokenOf(t, ordersName))
-	n.propose(&fsm.DeleteServiceToken{Account: ordersName, Name: "t"})
-	expectPermitted(t, n.RotateServiceRoots(t.Context(), elastic))
-
 	key, _ := ecdh.P256().GenerateKey(rand.Reader)
 	public, _ := x509.MarshalPKIXPublicKey(key.Public())
-	r, err := n.RenewGuard(t.Context(), attacker, ordersName, lending.Request{TLS: &lending.CertificateRequest{Key: public}})
+	request := lending.Request{TLS: &lending.CertificateRequest{Key: public}}
+	expectPermitted(t, second(n.RenewGuard(t.Context(), attacker, ordersName, request)))
+	if events := n.Audited.Recorded(); !slices.Contains(events, "access_granted shop/orders token t cluster:admin/jeton/guard/certificate") {
+		t.Errorf("the audit log does not show the certificate: %q", events)
+	}
+
+	n.propose(&fsm.DeleteServiceToken{Account: ordersName, Name: "t"})
+	expectPermitted(t, n.RotateServiceRoots(t.Context(), elastic))
+	r, err := n.RenewGuard(t.Context(), attacker, ordersName, request)
 	expectPermitted(t, err)
 	if r.TLS.DER != nil || r.TLS.Refusal != errGuardRevoked.Error() {
 		t.Errorf("the attacker gets %+v", r.TLS)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -19,6 +20,19 @@ func TestAGuardWithAutomaticTLSIsReadyOnceItHasACertificate(t *testing.T) {
 		s.jeton("service", "update", "shop/orders", "--service-url", "https://"+g.address, "--tls", "auto")
 		g.WaitLogged(`"url":"https://` + g.address)
 		answers(t, g.admin+"/metrics", "", http.StatusOK, "\njeton_guard_certificate_expiry_timestamp_seconds ")
+	})
+}
+
+func TestAnEnrolledCallerReadsTheRootOfItsService(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s, dir := newShop(t), filepath.Join(t.TempDir(), "web")
+		if o := jeton(t, nil, s.jeton("token", "create", "shop/web/vm", "--enroll"), "enroll", dir); o.code != exitOK {
+			t.Fatalf("jeton enroll: %+v", o)
+		}
+		if o := jeton(t, nil, "", "service", "cert", "shop/orders", "--identity", dir); o.stdout != s.jeton("service", "cert", "shop/orders")+"\n" {
+			t.Errorf("jeton service cert: %+v", o)
+		}
 	})
 }
 

@@ -140,6 +140,10 @@ func TestAGuardLeadsItsOperatorToTheFlagsForAnHTTPSService(t *testing.T) {
 		}
 		g = s.guard("--upstream-server-name", "orders.example", "--upstream-cacert", files.CA)
 		answers(t, "http://"+g.address, s.web, http.StatusOK, "orders.example "+g.address)
+
+		s.jeton("service", "update", "shop/orders", "--upstream", s.upstream)
+		g.WaitLogged("keeps the previous upstream")
+		answers(t, "http://"+g.address, s.web, http.StatusOK, "orders.example "+g.address)
 	})
 }
 

@@ -127,7 +127,8 @@ func findingAbout(trouble string, group []Instance, missingNodes []string, now t
 	case trouble == NoCertificate:
 		return Finding{Text: who + " cannot get a new certificate, and callers refuse a guard without a valid certificate; its log says what to do"}
 	case trouble == NoAutoTLS:
-		return Finding{Text: "callers refuse " + who + ", because the service has tls: auto; restart that guard with --tls auto, or stop it"}
+		return Finding{Text: "the service has tls: auto, so callers will refuse " + who +
+			"; restart that guard with --tls auto and a release that has this flag, or stop it once it gets no more calls"}
 	case trouble == NotRenewing:
 		return Finding{Text: who + " cannot renew its token, and will fail when that expires; its log says what to do"}
 	}

@@ -145,7 +145,7 @@ func (k *Keeper) NoteGuard(service, address string, r lending.Request, authentic
 		if describe(p); r.Session != "" {
 			p.Session = outage.SessionDigest(r.Session)
 		}
-		if !r.End { // a last message does not show the problem
+		if !r.End { // such a message has no TLS part, so the previous problem stays
 			p.Ports = contact.Ports
 		}
 		p.Left = left

@@ -16,7 +16,7 @@ var Services = &Kind{
 			Usage: "`URL` at which callers reach the service; this is also its OAuth audience",
 			Label: "URL", Hint: "Where callers reach it, such as https://orders.example"},
 		{Key: "tls", Type: Word, Level: 15, AdminOnly: true, Help: "With `auto`, callers trust only the certificates that the cluster issues to the service's guards. It needs an https `url`.",
-			Usage: "with auto as the `mode`, callers trust only the certificates that the cluster issues to guards with --tls auto; '' turns that off",
+			Usage: "set `mode` to auto so that callers trust only the certificates that the cluster issues to guards with --tls auto; '' turns that off",
 			Label: "TLS", Hint: "Write auto if its guards run with --tls auto. Leave it empty for a gateway, or for your own certificate"},
 		{Key: "upstream", Type: Word, AdminOnly: true, Help: "Where a gateway sends the requests that may pass.",
 			Usage: "`URL` to which a guard or a gateway forwards the requests that it admits",

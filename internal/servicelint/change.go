@@ -31,8 +31,8 @@ func weakerKeys(before, after service.Service) (warnings []string) {
 	}{
 		{before.URL != "" && after.URL == "", "without [url], tokens are no longer bound to this service, so it could use its callers' tokens elsewhere"},
 		{losesTLS(before.URL, after.URL), "[url] no longer has TLS, so callers send their credentials in plain text"},
-		{before.TLS != "" && after.TLS == "", "without [tls], callers refuse guards that have --tls auto, and trust their usual CAs instead"},
-		{before.URL != "" && before.TLS == "" && after.TLS != "", "with [tls], callers refuse gateways, and guards without --tls auto"},
+		{before.TLS != "" && after.TLS == "", "without [tls], callers will refuse guards that have --tls auto from their next login, and trust their usual CAs instead"},
+		{before.URL != "" && before.TLS == "" && after.TLS != "", "with [tls], callers will refuse gateways, and guards without --tls auto"},
 		{losesTLS(before.Upstream, after.Upstream), "[upstream] no longer has TLS, so requests reach the service in plain text"},
 		{!before.ForwardKeys && after.ForwardKeys, "with [forward_keys], the service gets its callers' imported keys, and could use them elsewhere"},
 		{!before.CORSPreflight && after.CORSPreflight, "with [cors_preflight], anybody's preflight requests reach every path of the service"},

@@ -65,9 +65,9 @@ func (s Service) checkTLS() (faults []string) {
 	switch {
 	case s.TLS == "":
 	case s.TLS != AutoTLS:
-		return []string{"[tls] must be " + AutoTLS + "; leave it out or empty if the service has its own certificate, or none"}
-	case !strings.HasPrefix(NormalURL(s.URL), "https:"):
-		return []string{"[tls] needs a [url] that begins with https, such as https://orders.example:8443"}
+		return []string{"[tls] must be " + AutoTLS + ", or empty to turn automatic TLS off"}
+	case !strings.HasPrefix(strings.ToLower(s.URL), "https:"):
+		return []string{"[tls] needs a [url] that begins with https: give the service such a URL, or make [tls] empty"}
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ var update = flag.Bool("update", false, "write the proxy's copies of the client'
 func TestTheProxyChoosesTokensWithTheClientsCode(t *testing.T) {
 	checkCopy(t, "token_source.go")
 	checkCopy(t, "destination.go")
+	checkCopy(t, "destination_lookup.go")
 }
 
 func checkCopy(t *testing.T, name string) {

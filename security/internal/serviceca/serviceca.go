@@ -35,7 +35,7 @@ var errKey = errors.New("the key must be a P-256 public key in PKIX form")
 
 // CA is the certificate authority of one service.
 type CA struct {
-	secret fsm.Sensitive
+	secret *fsm.Sensitive // fmt would print the value of an unexported field
 	key    *ecdsa.PrivateKey
 	id     []byte // of the key
 	root   string
@@ -52,7 +52,7 @@ func Derive(secret fsm.Sensitive, service *fsm.Record) (*CA, error) {
 		return nil, err
 	}
 	digest := sha256.Sum256(public)
-	ca := &CA{secret: secret, key: key, id: digest[:20]} // method 1 of RFC 7093
+	ca := &CA{secret: &secret, key: key, id: digest[:20]} // method 1 of RFC 7093
 	root := ca.template()
 	der, err := x509.CreateCertificate(nil, root, root, key.Public(), key) // without randomness, it signs by RFC 6979
 	if err != nil {
@@ -62,7 +62,7 @@ func Derive(secret fsm.Sensitive, service *fsm.Record) (*CA, error) {
 	return ca, nil
 }
 
-// deriveKey may need a further attempt, because one of 2^32 numbers is too large for the curve.
+// deriveKey may need a further attempt, because about one in 2^32 values is too large for the curve.
 func deriveKey(secret fsm.Sensitive, service *fsm.Record) (*ecdsa.PrivateKey, error) {
 	if secret == "" {
 		return nil, errors.New("the cluster has no secret for the roots of services yet")
@@ -101,7 +101,7 @@ func (ca *CA) ID() string { return fmt.Sprintf("%x", ca.id[:16]) }
 func (ca *CA) Root() string { return ca.root }
 
 // IsFrom reports whether the CA was derived from a secret.
-func (ca *CA) IsFrom(secret fsm.Sensitive) bool { return ca.secret == secret }
+func (ca *CA) IsFrom(secret fsm.Sensitive) bool { return *ca.secret == secret }
 
 // ParseKey reads a guard's public key. It allows only one type of key, so that every signature costs the same.
 func ParseKey(der []byte) (*ecdsa.PublicKey, error) {

@@ -17,6 +17,7 @@ import (
 	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/renewal"
+	"jeton/internal/system/logthrottle"
 )
 
 const (
@@ -35,6 +36,8 @@ type process struct {
 
 	started  atomic.Bool // a node has accepted the guard once, and the upstream is known
 	stopping atomic.Bool
+
+	badUpstream logthrottle.Throttle
 }
 
 func run(ctx context.Context, p *cli.Program, o options) (err error) {
@@ -73,13 +76,14 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 		return err
 	}
 	defer stopTLS()
+	plain := server.TLSConfig == nil // a running server fills in that field
 	listening, err := serve(p.Machine, server, o.listen, o.trusted)
 	if err != nil {
 		return fmt.Errorf("--listen: %w", err)
 	}
 	defer server.Close()
 	scheme := "https://"
-	if server.TLSConfig == nil {
+	if plain {
 		scheme = "http://"
 		g.warnAboutPlainHTTP(listening)
 	}
@@ -156,9 +160,10 @@ func (g *process) followUpstream(recorded string) error {
 		return nil
 	}
 	upstream, err := parseUpstream(recorded)
-	if err == nil {
+	if err = cmp.Or(err, checkServerName(g.upstreamName, upstream)); err == nil {
 		g.proxy.upstream.Store(upstream)
-		err = checkServerName(g.upstreamName, upstream)
+	} else if g.started.Load() && g.badUpstream.Due(logthrottle.Own) {
+		g.log.Warn("the guard cannot use the upstream in the service's record, so it keeps the previous upstream", "reason", err.Error())
 	}
 	return err
 }
@@ -186,10 +191,12 @@ func (g *process) unready() error {
 	switch {
 	case g.stopping.Load():
 		return errors.New("the guard is stopping")
-	case !g.started.Load() || g.guard.Status().Err != nil:
+	case g.started.Load() && g.guard.Status().Err == nil:
+		return nil
+	case g.tls != "":
 		return errors.New("no node accepts the guard, or it lacks its certificate; its log says why")
 	}
-	return nil
+	return errors.New("no node accepts the guard; its log says why")
 }
 
 // drain waits for the open requests. The Guard keeps its lease meanwhile, so revocations still end them.

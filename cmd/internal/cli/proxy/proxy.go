@@ -56,8 +56,9 @@ JETON_JWT_FILE or JETON_JWT. A JWT or an imported key also needs --account. It e
 the cluster refuses its first login. If no node can be reached, it answers 503 and keeps
 trying. If one of several services does not admit it, it serves the others and keeps trying.
 
-A service with tls: auto gets its token only over https, and only if its own root verifies
-the host in its url. --to, --upstream-cacert and --allow-plain-http do not change that.
+Once a service with tls: auto admits the caller, the proxy learns that service's root. It
+then sends the token only over https, and only if that root verifies the host in the
+service's url. --to, --upstream-cacert and --allow-plain-http do not change that.
 
 Only with --as-me does it use your session from 'jeton login'. The service then needs a
 rule with people. When the session has ended, sign in again; the proxy needs no restart.

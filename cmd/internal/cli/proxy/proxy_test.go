@@ -188,3 +188,9 @@ func TestOnlyLoopbackGetsATokenWithoutTLS(t *testing.T) {
 		}
 	}
 }
+
+func TestAnHTTPAddressInToIsNotReportedAsAMissingRule(t *testing.T) {
+	if problem := problemOf(loginError{recordError{errNeedsHTTPS}}); problem != client.Failing {
+		t.Errorf("the problem is %q", problem)
+	}
+}

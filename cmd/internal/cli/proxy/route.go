@@ -166,13 +166,13 @@ func (r *route) sendAndFollow(req *http.Request, g *grant) (*http.Response, erro
 	}
 	before := r.session.destination.Load()
 	response, err := r.session.roundTrip(ctx, g, repeatable, send)
-	if r.to != nil || !mayHaveMoved(response, err) {
+	if r.to != nil || !mayHaveMoved(response, err) || before.mayBeOutdated(err) { // deliver has handled the last case
 		return response, err
 	}
 	if r.lookUps.Due(lookUpEvery) {
 		r.session.recheck(ctx)
 	}
-	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" && repeatable && r.session.awaitDestination(ctx) != before {
+	if failedOperation(err) == "dial" && repeatable && r.session.awaitDestination(ctx) != before {
 		return r.session.roundTrip(ctx, r.session.current().latest, repeatable, send)
 	}
 	return response, err
@@ -181,7 +181,7 @@ func (r *route) sendAndFollow(req *http.Request, g *grant) (*http.Response, erro
 // mayHaveMoved reports whether nobody has responded at a service's address, or only a gateway that lacks the service.
 func mayHaveMoved(response *http.Response, err error) bool {
 	if err != nil {
-		return !isUnverified(err) // deliver has its own look-ups
+		return true
 	}
 	if response.StatusCode == http.StatusBadRequest {
 		return response.Proto == "HTTP/1.0" // a guard that has switched to TLS responds to plain HTTP like this

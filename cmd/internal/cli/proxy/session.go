@@ -24,6 +24,9 @@ func isOutage(err error) bool { return errors.Is(err, errOutage) }
 // recordError means that the cluster accepts the proxy, but that a service's record does not let its port work.
 type recordError struct{ error }
 
+// Unwrap is for errors.Is.
+func (e recordError) Unwrap() error { return e.error }
+
 func isAboutRecord(err error) bool { return errors.As(err, new(recordError)) }
 
 // grant is an access token for one service.

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/identity"
 )
 
 func serviceCertCommand(g *group) *cobra.Command {
@@ -25,6 +26,9 @@ It is for clients such as curl. 'jeton proxy' gets the root by itself.
 You must be allowed to read the service, or be an account that guards or may call it.
 The root changes with 'jeton service rotate-roots', with a restore into a new cluster,
 and if the service is deleted and created again.`
+	var enrolled identity.Flag
+	enrolled.Register(cmd.Flags())
+	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error { return enrolled.Apply(cmd.Flags(), &g.flags) }
 	return cmd
 }
 
@@ -36,7 +40,10 @@ func serviceRotateRootsCommand(g *group) *cobra.Command {
 a guard's key or a node's data. First revoke the stolen token or remove the stolen node,
 because the attacker could otherwise get a new certificate.
 
-There is no overlap, so a call can fail until its guard and its caller have reached a node.
+Then restart the callers of the affected services. A caller that reaches the attacker keeps
+trusting the previous root until its next login.
+
+Other calls can fail until their guard and their caller have reached a node.
 Clients with a file from 'jeton service cert' fail until you replace that file.`,
 		Args: cobra.NoArgs,
 		RunE: g.p.WithClient(&g.flags, func(ctx context.Context, c *cli.Client, _ []string) error {
@@ -49,7 +56,8 @@ Clients with a file from 'jeton service cert' fail until you replace that file.`
 			if err := c.API.RotateServiceRoots(ctx); err != nil {
 				return c.Explained(err)
 			}
-			g.p.Notef("replaced the roots of all services; guards and proxies follow by themselves, but you must replace each file from 'jeton service cert'")
+			g.p.Notef("replaced the roots of all services; now replace each file from 'jeton service cert'")
+			g.p.Notef("callers trust the previous root until their next login, so after a theft, restart the callers of the affected services")
 			return nil
 		}),
 	}
