@@ -8,7 +8,9 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"fmt"
+	"net"
 	"net/http"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -59,6 +61,13 @@ func TestAServicesOwnBrokenCertificateCausesNoLogin(t *testing.T) {
 			t.Errorf("the caller has logged in %d times", logins)
 		}
 	})
+}
+
+func TestAnHTTPSForwardProxyIsNotTakenForAWrongGuard(t *testing.T) {
+	d, err := &destination{root: "root"}, &net.OpError{Op: "proxyconnect", Err: new(tls.CertificateVerificationError)}
+	if d.mayBeOutdated(err) || !strings.Contains(d.explain(err).Error(), "NO_PROXY") {
+		t.Errorf("the caller logs in, or lacks the advice: %v", d.explain(err))
+	}
 }
 
 func TestAFailedVerificationDoesNotHangWithTheNodes(t *testing.T) {

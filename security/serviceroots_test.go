@@ -7,7 +7,10 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"jeton/fsm"
 	"jeton/internal/lending"
@@ -34,6 +37,26 @@ func TestOnlyThoseWhoUseAServiceGetItsRoot(t *testing.T) {
 			t.Errorf("%s learns about a missing service: %v", c.account, err)
 		}
 	}
+}
+
+func TestManyRequestsForTheFirstRootWriteOneEntry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := oneNode(t)
+		n.putService(ordersName, ordersWithAutoTLS)
+		before := n.world.Entries()
+		n.world.BeforeCommit = func([]byte) { time.Sleep(time.Second) }
+		var requests sync.WaitGroup
+		for range 10 {
+			requests.Go(func() {
+				if err := n.proposer.createRootSecret(t.Context()); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		if requests.Wait(); n.world.Entries() != before+1 {
+			t.Errorf("the log has %d new entries", n.world.Entries()-before)
+		}
+	})
 }
 
 func TestRotatingTheRootsNeedsThePrivilegesOfACARotation(t *testing.T) {

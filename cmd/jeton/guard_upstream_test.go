@@ -182,6 +182,31 @@ func TestAGuardSuggestsTheOtherSchemeOnlyWhereItCouldHelp(t *testing.T) {
 	})
 }
 
+func TestAGuardDoubtsOnlyASchemeThatHasNeverWorked(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t)
+		crashing := testkit.Serve(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/crash" {
+				panic(http.ErrAbortHandler)
+			}
+		})).URL
+		s.jeton("service", "update", "shop/orders", "--upstream", crashing)
+		g := s.guard()
+		answers(t, "http://"+g.address, s.web, http.StatusOK, "")
+		answers(t, "http://"+g.address+"/crash", s.web, http.StatusBadGateway, "")
+		if g.Stderr.Count("change the upstream") > 0 {
+			t.Error("the guard takes a crash for a wrong scheme")
+		}
+
+		s.jeton("service", "update", "shop/orders", "--upstream", strings.Replace(crashing, "http", "https", 1))
+		testkit.Eventually(t, "the advice", func() bool {
+			_, _, _ = get(t, "http://"+g.address, s.web)
+			return g.Stderr.Count("change the upstream to "+crashing) > 0
+		})
+	})
+}
+
 func TestAGuardRefusesASenselessServerName(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -21,7 +21,7 @@ func TestOnlyAnAdministratorsFileChangesAutomaticTLS(t *testing.T) {
 		)
 		admin.prints(admin.apply(without), exitOK)
 		for _, value := range []string{"true", "off", "none", "Auto"} {
-			admin.prints(admin.apply(without+"    tls: "+value+"\n"), exitFailed, ":4: ", "[tls] must be auto; leave it out")
+			admin.prints(admin.apply(without+"    tls: "+value+"\n"), exitFailed, ":4: ", "[tls] must be auto, or empty")
 		}
 		admin.prints(admin.apply(without+"    tls:\n"), exitFailed, ":4: ", "tls has no value")
 		admin.prints(admin.apply(without+"    tls: {mode: auto}\n"), exitFailed, ":4: ", "tls must be one string")

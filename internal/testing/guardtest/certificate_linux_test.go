@@ -86,6 +86,7 @@ func TestAGuardReplacesItsCertificateOnlyForANewRootHostOrOutageTime(t *testing.
 
 		story.Must(t, n, http.MethodPut, guardedPath, withAutoTLS)
 		g.await("a lease for the new record", func(s client.GuardStatus) bool { return s.Lease && s.URL == "https://orders.example" })
+		time.Sleep(3 * time.Second) // a replacement would take two renewals
 		g.wantCertificate(certificate)
 
 		for _, step := range []struct {

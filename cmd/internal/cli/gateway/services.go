@@ -61,7 +61,7 @@ func warnUnmatched(p *cli.Program, o gateway.Options) {
 func warnAutoTLS(p *cli.Program, services []gateway.Service) {
 	for _, s := range services {
 		if s.TLS != "" {
-			p.Notef("warning: %s has tls: auto, so its callers trust only its guards, and would refuse a gateway at its url; to move it behind this gateway, an administrator runs: %s",
+			p.Notef("warning: %s has tls: auto, so its callers trust only its guards, and would refuse a gateway at its url; once this gateway serves that url, an administrator runs: %s",
 				cli.Visible(s.Name), cli.Visible(shell.CommandWithFlags("jeton service update", "--tls=", s.Name)))
 		}
 	}

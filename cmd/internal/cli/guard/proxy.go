@@ -27,8 +27,8 @@ type proxy struct {
 	transport *forward.Transport
 	forward   *forward.Handler
 	log       *slog.Logger
-	works     atomic.Bool  // the upstream has responded, so its scheme is right
-	logged    atomic.Int64 // the Unix second of the last log line
+	responded atomic.Pointer[upstream] // the last upstream that has responded, and so has the right scheme
+	logged    atomic.Int64             // the Unix second of the last log line
 }
 
 // newProxy takes the upstream of --upstream, or nil.
@@ -72,8 +72,8 @@ func (p *proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !p.works.Load() { // most requests need not write
-		p.works.Store(true)
+	if p.responded.Load() != upstream { // most requests need not write
+		p.responded.Store(upstream)
 	}
 	delete(response.Header, forward.UndecidedHeader)
 	if response.StatusCode == http.StatusSwitchingProtocols { // is sent without WriteHeader
@@ -99,7 +99,7 @@ func (p *proxy) fail(w http.ResponseWriter, r *http.Request, err error) {
 	case errors.Is(err, forward.ErrOwnAddress): // a service's record may name it for the sake of a proxy in front
 		err = errors.New("the upstream is the guard's own address: give that of the service with --upstream")
 	default:
-		err = fmt.Errorf("%w%s", err, p.upstream.Load().advice(err, p.works.Load()))
+		err = fmt.Errorf("%w%s", err, p.upstream.Load().advice(err, p.responded.Load()))
 	}
 	if p.mayLog() {
 		p.log.Error("no response from the upstream, responding with 502", "upstream", p.upstream.Load().String(), "error", exchangeOf(r).secrets().redact(err.Error()))

@@ -10,14 +10,15 @@ import (
 )
 
 // advice returns what to append to the error of a request that got no response from the upstream, or "".
-func (u *upstream) advice(err error, hasResponded bool) string {
+// responded is the last upstream that has responded, or nil.
+func (u *upstream) advice(err error, responded *upstream) string {
 	_, wrongName := errors.AsType[x509.HostnameError](err)
 	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
 	failed, _ := errors.AsType[*net.OpError](err)
 	switch {
 	case wrongName:
 		return "; give a name from the service's certificate with --upstream-server-name"
-	case hasResponded, u.socket != "", failed != nil && failed.Op == "dial":
+	case responded != nil && *responded == *u, u.socket != "", failed != nil && failed.Op == "dial":
 		return ""
 	case u.scheme == "http": // Python and Node just close the connection, which looks like a crash
 		return "; if the service expects TLS, change the upstream to https://" + u.host

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 
@@ -69,6 +70,18 @@ func (f *Flag) Apply(flags *pflag.FlagSet, nodes *cli.ClientFlags) error {
 	f.fixedURL, f.fixedCA = flags.Lookup("url").Value.String(), flags.Changed("cacert")
 	nodes.Enrolled = f
 	return flags.Set("token-file", filepath.Join(f.path, tokenFile))
+}
+
+// Client is Apply for a command that was given the flag, and only sends a request with the directory's token.
+func (f *Flag) Client(p *cli.Program, flags *pflag.FlagSet, nodes *cli.ClientFlags) (*cli.Client, error) {
+	if err := f.Apply(flags, nodes); err != nil {
+		return nil, err
+	}
+	credential, err := p.FollowToken("--identity", filepath.Join(f.path, tokenFile))
+	if err != nil {
+		return nil, err
+	}
+	return p.ServerClient(*nodes, credential, nil, slog.New(slog.DiscardHandler))
 }
 
 // DNSFile returns the file that keeps the nodes' last known IP addresses.

@@ -57,7 +57,7 @@ func (s *tokenSource) awaitDestination(ctx context.Context) *destination {
 }
 
 // mayBeOutdated reports whether a request was not sent, for a reason that a newer destination might remove. A
-// service's own broken certificate is no such reason, so it costs the callers no access tokens.
+// service's own broken certificate is no such reason, so deliver spends no access tokens on it.
 func (d *destination) mayBeOutdated(err error) bool {
 	if d.root == "" {
 		return strings.HasPrefix(issuerOf(err), serviceRootName)

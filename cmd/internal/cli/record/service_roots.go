@@ -10,13 +10,15 @@ import (
 )
 
 func serviceCertCommand(g *group) *cobra.Command {
-	cmd := g.onRecord("cert", "Print the root certificate that verifies a service's guards", func(ctx context.Context, c *cli.Client, name string) error {
+	var output *cli.Choice
+	printRoot := func(ctx context.Context, c *cli.Client, name string) error {
 		root, err := c.API.ServiceRoot(ctx, name)
 		if err != nil {
 			return serviceError(c, name, err)
 		}
-		return cli.Text(root)(g.p.Stdout)
-	})
+		return g.p.Print(output, map[string]string{"root": root}, cli.Text(root))
+	}
+	cmd := g.onRecord("cert", "Print the root certificate that verifies a service's guards", printRoot)
 	cmd.Long = `Print the root certificate that verifies those guards of a service that have --tls auto.
 It is for clients such as curl. 'jeton proxy' gets the root by itself.
 
@@ -26,13 +28,27 @@ It is for clients such as curl. 'jeton proxy' gets the root by itself.
 You must be allowed to read the service, or be an account that guards or may call it.
 The root changes with 'jeton service rotate-roots', with a restore into a new cluster,
 and if the service is deleted and created again.`
+	output = cli.OutputFlag(cmd.Flags())
 	var enrolled identity.Flag
 	enrolled.Register(cmd.Flags())
-	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error { return enrolled.Apply(cmd.Flags(), &g.flags) }
+	withOtherCredentials := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if !cmd.Flags().Changed("identity") {
+			return withOtherCredentials(cmd, args)
+		}
+		c, err := enrolled.Client(g.p, cmd.Flags(), &g.flags)
+		if err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(cmd.Context(), cli.ClientTimeout)
+		defer cancel()
+		return printRoot(ctx, c, args[0])
+	}
 	return cmd
 }
 
 func serviceRotateRootsCommand(g *group) *cobra.Command {
+	var output *cli.Choice
 	cmd := &cobra.Command{
 		Use:   "rotate-roots",
 		Short: "Replace the root certificates of all services, after a theft",
@@ -56,11 +72,11 @@ Clients with a file from 'jeton service cert' fail until you replace that file.`
 			if err := c.API.RotateServiceRoots(ctx); err != nil {
 				return c.Explained(err)
 			}
-			g.p.Notef("replaced the roots of all services; now replace each file from 'jeton service cert'")
-			g.p.Notef("callers trust the previous root until their next login, so after a theft, restart the callers of the affected services")
-			return nil
+			g.p.Notef("replace each file from 'jeton service cert'; after a theft, also restart the affected callers, which trust the previous root until their next login")
+			return g.p.ChangedTo(output, "service_roots", "rotated", "the roots of all services were replaced")
 		}),
 	}
+	output = cli.OutputFlag(cmd.Flags())
 	cmd.Flags().BoolVarP(&g.yes, "yes", "y", false, "do not ask at a terminal")
 	return cmd
 }

@@ -109,14 +109,28 @@ const delivered = "5 bytes"
 func allGet(want string, callers ...caller) {
 	for _, c := range callers {
 		c.Helper()
-		if testkit.RealTime { // a login may take longer than a request waits for it
-			testkit.Eventually(c.T, want, func() bool { return strings.Contains(c.post(), want) })
-		}
-		got := c.post()
+		var got string
+		testkit.Eventually(c.T, want, func() bool {
+			got = c.post()
+			return strings.Contains(got, want) || !testkit.RealTime // a real login may take longer than a request waits for it
+		})
 		if !strings.Contains(got, want) || strings.Contains(got, "has tls: auto") && strings.Contains(got, "--upstream-cacert") {
 			c.Fatalf("%s gets: %s\nwant: %s", c.name, got, want)
 		}
 	}
+}
+
+// upgrades reports whether a WebSocket opens.
+func (c caller) upgrades() bool {
+	req, err := http.NewRequestWithContext(c.Context(), http.MethodGet, c.url, nil)
+	c.must(err)
+	req.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {"websocket"}}
+	response, err := c.http.RoundTrip(req)
+	if err != nil {
+		return false
+	}
+	defer response.Body.Close()
+	return response.StatusCode == http.StatusSwitchingProtocols
 }
 
 // openStream opens a gRPC stream or a WebSocket, and returns a function that checks it.
@@ -172,6 +186,9 @@ func newRoot(s shop) {
 	var streams []func()
 	for range 3 {
 		for _, c := range callers {
+			if testkit.RealTime { // a real login may take longer than a request waits for it
+				testkit.Eventually(s.T, "a new connection", c.upgrades)
+			}
 			// A WebSocket needs a new connection, so its handshake meets the new root.
 			streams = append(streams, c.openStream("WebSocket"), c.openStream("gRPC"))
 		}

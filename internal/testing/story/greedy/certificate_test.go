@@ -37,6 +37,9 @@ func readsEveryRoot(p *player) {
 }
 
 func TestAFloodOfCertificateRequestsLeavesAnotherTeamItsCertificates(t *testing.T) {
+	if testkit.RealTime {
+		t.Skip("the race detector is on, so its waits would really take minutes")
+	}
 	testkit.Virtual(t, func(t *testing.T) {
 		w, key := newWorld(t), newPublicKey(t, elliptic.P256())
 		other, greedy := w.newTeamWithTLS(t), w.newTeamWithTLS(t)
