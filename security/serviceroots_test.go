@@ -40,9 +40,8 @@ func TestOnlyThoseWhoUseAServiceGetItsRoot(t *testing.T) {
 }
 
 func TestManyRequestsForTheFirstRootWriteOneEntry(t *testing.T) {
+	n := oneNode(t)
 	synctest.Test(t, func(t *testing.T) {
-		n := oneNode(t)
-		n.putService(ordersName, ordersWithAutoTLS)
 		before := n.world.Entries()
 		n.world.BeforeCommit = func([]byte) { time.Sleep(time.Second) }
 		var requests sync.WaitGroup

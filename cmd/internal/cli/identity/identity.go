@@ -74,6 +74,9 @@ func (f *Flag) Apply(flags *pflag.FlagSet, nodes *cli.ClientFlags) error {
 
 // Client is Apply for a command that was given the flag, and only sends a request with the directory's token.
 func (f *Flag) Client(p *cli.Program, flags *pflag.FlagSet, nodes *cli.ClientFlags) (*cli.Client, error) {
+	if err := f.ActAsOwner(p); err != nil { // the DNS file must stay readable for the owner
+		return nil, err
+	}
 	if err := f.Apply(flags, nodes); err != nil {
 		return nil, err
 	}
