@@ -318,7 +318,9 @@ func (e *estate) checkAudit() {
 		}
 	}
 	complete := result.Complete != nil && *result.Complete && !result.More
-	if !complete && !result.More && len(e.losses) == 0 && len(e.healthy()) == len(e.nodes) && !e.logsLost && since.After(e.began.Add(settling)) {
+	// A node that refuses a guard's token also discards the report in that renewal.
+	refused := slices.ContainsFunc(e.guards, func(g *guard) bool { return g.service == service && !e.holds(g.token, time.Since(since)) })
+	if !complete && !result.More && !refused && len(e.losses) == 0 && len(e.healthy()) == len(e.nodes) && !e.logsLost && since.After(e.began.Add(settling)) {
 		e.fail("truthful: nothing was lost, but the audit log calls itself incomplete from %s to %s: %+v", since.Sub(e.began), until.Sub(e.began), result.Nodes)
 	}
 	if e.count(map[bool]spec.Verdict{true: spec.MustPass, false: spec.Either}[complete]); complete && found < made {
