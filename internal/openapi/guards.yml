@@ -168,7 +168,7 @@ components:
           description: Responds to the request's `tls`.
           properties:
             profile: {type: string, description: A guard whose certificate has a different profile replaces that certificate.}
-            der: {type: string, format: byte, description: The certificate for the request's key.}
+            der: {type: string, description: "The certificate for the request's key, in base64."}
             lifetime: {type: integer, format: int64, description: Milliseconds until the certificate expires.}
             refusal: {type: string, description: Why the node issues no certificate.}
     GuardTerms:
