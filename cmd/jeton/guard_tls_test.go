@@ -58,7 +58,7 @@ func TestMistakesAboutAutomaticTLSAreExplained(t *testing.T) {
 func TestOnlyAGuardBeyondLoopbackWithoutTLSWarnsAboutPlainText(t *testing.T) {
 	t.Parallel()
 	if testkit.RealTime {
-		t.Skip("only the network in memory may listen beyond loopback")
+		t.Skip("the race detector is on, so the guard would really listen beyond loopback")
 	}
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t)

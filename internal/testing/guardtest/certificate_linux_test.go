@@ -108,7 +108,7 @@ func TestAGuardReplacesItsKeyEveryTenMinutes(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	if testkit.RealTime {
-		t.Skip("ten minutes need virtual time")
+		t.Skip("the race detector is on, so the wait would really take ten minutes")
 	}
 	testkit.Virtual(t, func(t *testing.T) {
 		c, _ := withService(t, 1, withAutoTLS)

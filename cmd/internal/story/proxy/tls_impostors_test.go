@@ -107,7 +107,7 @@ func otherHost(s shop) {
 
 func expiredCertificate(s shop) {
 	if testkit.RealTime {
-		s.Skip("a certificate lasts for an hour")
+		s.Skip("the race detector is on, so the certificate would really last an hour")
 	}
 	service, url := s.withKeptCertificate("127.0.0.1", echoStreams)
 	callers := s.callers(service, url, s.caFile)
