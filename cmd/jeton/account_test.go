@@ -20,13 +20,13 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 		done := func(stdout string, args ...string) { t.Helper(); run(args...).expect(t, exitOK, stdout, "") }
 		fails := func(stderr string, args ...string) { t.Helper(); run(args...).expect(t, exitFailed, "", stderr) }
 
-		fails("account apps/ci does not exist; create it with: jeton account create apps/ci", "token", "create", "apps/ci", "build")
+		fails("account apps/ci does not exist; check the name in 'jeton account list', or create it with: jeton account create apps/ci", "token", "create", "apps/ci", "build")
 		fails("account apps/ci does not exist", "token", "list", "apps/ci")
 		fails("account apps/ci does not exist", "token", "list", "apps/ci", "--unused", "90d")
 		fails("account apps/ci does not exist", "token", "inspect", "apps/ci")
 		fails("account apps/ci does not exist", "token", "revoke", "apps/ci", "build")
 		fails("account apps/ci does not exist", "account", "show", "apps/ci")
-		run("account", "create", "apps/ci", "--role", "inventory-read").expect(t, exitOK, "apps/ci was created\n", "warning: role inventory-read does not exist; create it with: jeton role create inventory-read")
+		run("account", "create", "apps/ci", "--role", "inventory-read").expect(t, exitOK, "apps/ci was created\n", "warning: role inventory-read does not exist; check the name in 'jeton role list', or create it with: jeton role create inventory-read")
 		done("inventory-read was created\n", "role", "create", "inventory-read", "--application", "inventory:read")
 		fails("account apps/ci already exists; change it with 'jeton account update'", "account", "create", "apps/ci")
 		done("apps/ci was replaced\n", "account", "create", "apps/ci", "--replace", "--description", "builds the inventory")
@@ -39,7 +39,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 			t.Errorf("all accounts:\n%s", all)
 		}
 
-		run("token", "create", "apps/ci", "build", "--expires", "10").expect(t, exitUsage, "", `invalid argument "10" for "--expires" flag: must be a whole number with a unit, such as 90d`)
+		run("token", "create", "apps/ci", "build", "--expires", "10").expect(t, exitUsage, "", `invalid value "10" for --expires: must be a whole number with a unit, such as 90d`)
 		created := run("token", "create", "apps/ci", "build", "--expires", "10d")
 		created.expect(t, exitOK, created.stdout, "created apps/ci/build, which expires 2")
 		bearer := strings.TrimSpace(created.stdout)
@@ -67,7 +67,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 		expectStatus(http.StatusOK, strings.TrimSpace(rotated.stdout))
 		admin.must("token", "rotate", "apps/ci", "build", "--grace", "0")
 		expectStatus(http.StatusUnauthorized, bearer)
-		fails("token apps/ci/gone does not exist; create it with: jeton token create apps/ci/gone", "token", "rotate", "apps/ci", "gone")
+		fails("token apps/ci/gone does not exist; check the name in 'jeton token list', or create it with: jeton token create apps/ci/gone", "token", "rotate", "apps/ci", "gone")
 		done("NAME  NODES  EXPIRES  LAST USED  PREVIOUS SECRET UNTIL  GIVEN TO\n", "token", "list", "--unused", "90d")
 
 		fails("account apps/ci has the tokens build; to delete it with them: jeton account delete apps/ci --force", "account", "delete", "apps/ci")
@@ -107,7 +107,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 		}
 		done("jane was deleted\n", "user", "delete", "jane")
 		for _, verb := range []string{"delete", "disable", "enable"} {
-			fails("user jane does not exist; create it with: jeton user create jane", "user", verb, "jane")
+			fails("user jane does not exist; check the name in 'jeton user list', or create it with: jeton user create jane", "user", verb, "jane")
 		}
 		fails("user jane does not exist", "user", "password", "jane", "--new-password-file", file)
 	})

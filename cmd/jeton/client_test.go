@@ -138,7 +138,7 @@ func TestAServersReasonIsShownWithItsStatus(t *testing.T) {
 	tests := map[string]string{
 		`403 {"error":{"type":"security_exception","reason":"action [x] is unauthorized"},"status":403}`: "jeton: action [x] is unauthorized (HTTP 403)\n",
 		`400 {"error":{"reason":"Validation Failed: 1: name is wrong;"}}`:                                "jeton: name is wrong (HTTP 400)\n",
-		`400 {"error":{"reason":"Validation Failed: 1: a;2: b;"}}`:                                       "jeton: Validation Failed: 1: a;2: b; (HTTP 400)\n",
+		`400 {"error":{"reason":"Validation Failed: 1: a;2: b;"}}`:                                       "jeton: correct these 2 mistakes:\n  a\n  b (HTTP 400)\n",
 		`404 {"error":"plain text","status":404}`:                                                        "jeton: plain text (HTTP 404)\n",
 		`502 <html>\x1b[31m</html>`:                                                                      "jeton: the server refused the request (HTTP 502)\n",
 		"403 {\"error\":{\"reason\":\"a\\u001b[31mb\"}}":                                                 "jeton: a?[31mb (HTTP 403)\n",

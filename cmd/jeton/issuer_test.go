@@ -40,7 +40,7 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		fails("issuer create github --preset github --jwks-file "+keys, "issuer github already exists; change it with")
 		fails("issuer create other --preset github --jwks-file "+ca, "a key set must be a JSON object")
 		fails("issuer refresh github", "are pasted")
-		fails(create, "account apps/deploy does not exist; create it with: jeton account create apps/deploy")
+		fails(create, "account apps/deploy does not exist; check the name in 'jeton account list', or create it with: jeton account create apps/deploy")
 		admin.must("account", "create", "apps/deploy")
 		fails(create, "jeton settings set oauth.issuer=")
 		admin.must("settings", "set", "oauth.issuer=https://jeton.example")

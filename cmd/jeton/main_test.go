@@ -75,8 +75,8 @@ func TestWrongUseIsExitCode64(t *testing.T) {
 		"unknown shell":         {[]string{"completion", "bsah"}, `unknown command "bsah"`},
 		"unknown help topic":    {[]string{"help", "stort"}, `there is no help for "stort"`},
 		"no sub-command":        {[]string{"token"}, "jeton: a command is missing"},
-		"unknown flag":          {[]string{"node", "list", "--foo"}, "jeton: unknown flag: --foo\nusage: jeton node list [flags]\nRun 'jeton node list --help' for more.\n"},
-		"missing argument":      {[]string{"node", "remove"}, "jeton: accepts 1 arg(s), received 0"},
+		"unknown flag":          {[]string{"node", "list", "--foo"}, "jeton: unknown flag: --foo\nthis command's flags are: --cacert, --output, --password-file, --token, --token-file, --url, --user\nusage: jeton node list [flags]\nRun 'jeton node list --help' for more.\n"},
+		"missing argument":      {[]string{"node", "remove"}, "jeton: the argument NAME is missing"},
 		"extra argument":        {[]string{"start", "now"}, "jeton: "},
 		"unknown output format": {[]string{"node", "list", "-o", "xml"}, "must be one of text, json"},
 		"account without slash": {[]string{"token", "create", "fleet-server"}, "must have the form NAMESPACE/NAME"},
@@ -184,7 +184,7 @@ func TestHelpDoesNotShowTheManCommand(t *testing.T) {
 	if o := jeton(t, nil, "", "--help"); strings.Contains(o.stdout, "manual") {
 		t.Error(o.stdout)
 	}
-	jeton(t, nil, "", "man").expect(t, exitUsage, "", "accepts 1 arg(s), received 0")
+	jeton(t, nil, "", "man").expect(t, exitUsage, "", "DIRECTORY is missing")
 }
 
 func TestManFailsWithoutADirectory(t *testing.T) {

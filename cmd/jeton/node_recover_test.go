@@ -28,7 +28,7 @@ func TestRecoverNeedsTheDiskOfAMember(t *testing.T) {
 	if after, err := os.Stat(dir); err != nil || after.Mode() != before.Mode() { // it could be /etc
 		t.Errorf("the directory was %v, and is %v, %v", before.Mode(), after.Mode(), err)
 	}
-	jeton(t, nil, "", "node", "recover", "node1").expect(t, exitUsage, "", "unknown command")
+	jeton(t, nil, "", "node", "recover", "node1").expect(t, exitUsage, "", "unexpected argument")
 }
 
 func TestRecoverAfterLosingTwoOfThreeMachines(t *testing.T) {

@@ -53,7 +53,7 @@ func TestANewKindGetsItsCommandsFromItsRow(t *testing.T) {
 		shows("door create --help", "create DOOR", "--guest VALUE", "who may enter; repeat it")
 		run("door create shop/front").expect(t, exitUsage, "", "a door needs --colour")
 		run("door create front --colour red").expect(t, exitUsage, "", "must have the form NAMESPACE/NAME")
-		run("door show shop/front").expect(t, exitFailed, "", "door shop/front does not exist; create it with: jeton door create shop/front")
+		run("door show shop/front").expect(t, exitFailed, "", "door shop/front does not exist; check the name in 'jeton door list', or create it with: jeton door create shop/front")
 		shows("door create shop/front --colour red --guest kim --guest lee --label floor=1", "shop/front was created")
 		run("door create shop/front --colour blue").expect(t, exitFailed, "", "door shop/front already exists; change it with 'jeton door update'")
 		shows("door show shop/front", "open         yes\n", `labels       {"floor":"1"}`, " by elastic\n")

@@ -103,7 +103,7 @@ func TestWrongUseOfResetPasswordIsExitCode64(t *testing.T) {
 	for args, reason := range map[string]string{
 		"":                           "the user is missing: give --username",
 		"-u elastic --auto -i":       "use only one of --auto and --interactive",
-		"-u elastic elastic":         "unknown command",
+		"-u elastic elastic":         "unexpected argument",
 		"-u elastic --password word": "unknown flag: --password",
 	} {
 		jeton(t, nil, "", append([]string{"reset-password"}, strings.Fields(args)...)...).expect(t, exitUsage, "", "jeton: "+reason)

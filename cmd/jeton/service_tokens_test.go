@@ -104,7 +104,7 @@ func TestWrongUseOfTheFileToolShowsItsHelp(t *testing.T) {
 		"list a b":                 "Expected at most one argument, service-account-principal, found extra: [a,b]",
 		"list --foo":               "unknown flag: --foo",
 		"list -s -v":               "Options -s and -v exclude each other",
-		"create elastic/x y -E":    "flag needs an argument: 'E' in -E",
+		"create elastic/x y -E":    "--setting needs a value, as in --setting NAME=VALUE (a setting, as name=value; may be repeated)",
 		"-v list elastic/x extra":  "Expected at most one argument, service-account-principal, found extra: [elastic/x,extra]",
 		"delete elastic/x y extra": "Expected two arguments, service-account-principal and token-name, found extra: [elastic/x,y,extra]",
 	}

@@ -134,7 +134,7 @@ func TestEarlierSpellingsKeepWorking(t *testing.T) {
 		w.must("service", "update", "shop/orders", "--url", "https://two.example")
 		w.prints(w.do("export -o yaml"), exitOK, "url: https://two.example")
 
-		w.prints(w.do("node join-token --ttl 1x"), exitUsage, `"--ttl" flag: must be a whole number`)
+		w.prints(w.do("node join-token --ttl 1x"), exitUsage, `for --ttl: must be a whole number`)
 		if earlier, present := w.must("node", "ca", "-o", "pem"), w.must("ca", "cert"); earlier != present || !strings.Contains(present, "BEGIN CERTIFICATE") {
 			t.Errorf("node ca prints %s, and ca cert %s", earlier, present)
 		}

@@ -202,7 +202,7 @@ func TestWrongUseOfTheUserToolShowsItsHelp(t *testing.T) {
 		"list a b":     "Expected at most one argument, username, found extra: [a, b]",
 		"list --foo":   "unknown flag: --foo",
 		"list -s -v":   "Options -s and -v exclude each other",
-		"useradd a -p": "flag needs an argument: 'p' in -p",
+		"useradd a -p": "--password needs a value, as in --password PASSWORD (the new password; other users on this machine may see it)",
 	}
 	for args, message := range tests {
 		o := u.run(strings.Fields(args)...)

@@ -11,7 +11,7 @@ import (
 )
 
 func unknownSetting(name, origin string) error {
-	if meant := withoutValue(name); meant != name && isSetting(meant) {
+	if meant := withoutValue(name); meant != name && Exists(meant) {
 		return fmt.Errorf("setting [%s] in %s must be written as name: value, with a space after the colon", meant, origin)
 	}
 	if providerIn(name) != "" && strings.HasSuffix(name, ".rp.client_secret") {
@@ -26,7 +26,7 @@ func unknownSetting(name, origin string) error {
 		return fmt.Errorf("%sa provider's settings have the form [%s]; look them up in docs/access/providers.md", unknown, new(provider).setting("op.issuer"))
 	case meant == "":
 		return fmt.Errorf("%sremove it, or look up its name in docs/reference/settings.md", unknown)
-	case isSetting(meant):
+	case Exists(meant):
 		return fmt.Errorf("%sdid you mean [%s]?", unknown, meant)
 	case meant != name:
 		return fmt.Errorf("%sdid you mean [%s]? %s", unknown, meant, useClusterSettings(meant))
@@ -45,7 +45,7 @@ func withoutValue(name string) string {
 
 // useClusterSettings says how to change a setting of the cluster.
 func useClusterSettings(name string) string {
-	return fmt.Sprintf(`[%s] is a setting of the whole cluster; set it with PUT /_cluster/settings at any node, for example: curl -u elastic -X PUT -H 'Content-Type: application/json' 'http://127.0.0.1:9200/_cluster/settings' -d '{"persistent":{"%s":"…"}}'`, name, name)
+	return fmt.Sprintf("[%s] is a setting of the whole cluster; remove it here, and run: jeton settings set %s=VALUE", name, name)
 }
 
 // looksLikeSetting reports whether the variable may be meant for this program. That includes

@@ -84,7 +84,7 @@ func TestVariablesThatOnlyLookLikeSettingsAreReported(t *testing.T) {
 		"JETON_NODENAME (did you mean JETON_NODE_NAME?), JETON_PORT, JETON_SERVICE_HOST, "+
 		"discovery.type, jeton_http_port (did you mean JETON_HTTP_PORT?), node.name (did you mean JETON_NODE_NAME?)")
 	_, warnings, _ = loadFrom(t, dir, "", nil, []string{"JETON_AUTH_CONSISTENCY=quorum"}, fakeMachine())
-	if len(warnings) != 1 || !strings.Contains(warnings[0], `-d '{"persistent":{"auth.consistency":"…"}}'`) {
+	if len(warnings) != 1 || !strings.Contains(warnings[0], `jeton settings set auth.consistency=VALUE`) {
 		t.Errorf("a variable for a setting of the cluster: %q", warnings)
 	}
 }
@@ -147,8 +147,8 @@ func TestErrorsNameTheSettingItsPlaceAndWhatIsAllowed(t *testing.T) {
 		"unknown in the file":   {file: "htp:\n  port: 1\n", want: `unknown setting [htp.port] in DIR/jeton.yml line 2: did you mean [http.port]?`},
 		"unknown flag":          {flags: []string{"nod.name=x"}, want: `unknown setting [nod.name] in -E: did you mean [node.name]?`},
 		"a later release's":     {file: "discovery.seed_providers: [a, b]", want: `unknown setting [discovery.seed_providers] in DIR/jeton.yml line 1`},
-		"a cluster-wide one":    {flags: []string{"auth.consistency=lease"}, want: `unknown setting [auth.consistency] in -E: [auth.consistency] is a setting of the whole cluster; set it with PUT /_cluster/settings at any node, for example: curl`},
-		"and one mistyped":      {flags: []string{"auth.consistancy=lease"}, want: `-d '{"persistent":{"auth.consistency":"…"}}'`},
+		"a cluster-wide one":    {flags: []string{"auth.consistency=lease"}, want: `unknown setting [auth.consistency] in -E: [auth.consistency] is a setting of the whole cluster; remove it here, and run: jeton settings set auth.consistency=VALUE`},
+		"and one mistyped":      {flags: []string{"auth.consistancy=lease"}, want: `jeton settings set auth.consistency=VALUE`},
 		"value in the file":     {file: "http.port: 70000", want: `setting [http.port] is "70000" in DIR/jeton.yml line 1: allowed is a whole number from 0 to 65535`},
 		"value of a variable":   {env: []string{"JETON_REQUEST_TIMEOUT=30"}, want: `setting [request.timeout] is "30" in environment variable JETON_REQUEST_TIMEOUT: allowed is a whole number above 0 with a unit`},
 		"value of a flag":       {flags: []string{"logger.format=xml"}, want: `setting [logger.format] is "xml" in -E: allowed is one of text, json`},

@@ -140,12 +140,12 @@ func readOverrides(overrides []string) (source, error) {
 	for _, o := range overrides {
 		name, text, found := strings.Cut(o, "=")
 		if meant := withoutValue(name); !found || meant != name {
-			if !isSetting(meant) { // it may be a secret without its name
+			if !Exists(meant) { // it may be a secret without its name
 				return source{}, errors.New("-E has a value without the name of a setting: allowed is name=value")
 			}
 			return source{}, fmt.Errorf("-E %s: allowed is name=value", quoted(meant))
 		}
-		if !isSetting(name) {
+		if !Exists(name) {
 			return source{}, unknownSetting(name, origin)
 		}
 		if _, twice := values[name]; twice {

@@ -83,7 +83,8 @@ func (s *Settings) table() []setting {
 // allNames returns the names of all settings of a node.
 func allNames() []string { return namesLike("") }
 
-func isSetting(name string) bool { return slices.Contains(namesLike(name), name) }
+// Exists reports whether a node has a setting with this name.
+func Exists(name string) bool { return slices.Contains(namesLike(name), name) }
 
 // isGroup reports whether name is the prefix of settings: name.something.
 func isGroup(name string) bool {

@@ -90,7 +90,7 @@ func (d *yamlFile) mapping(prefix string, m *yaml.Node) error {
 }
 
 func (d *yamlFile) set(name string, value *yaml.Node) error {
-	if !isSetting(name) {
+	if !Exists(name) {
 		return unknownSetting(name, d.at(value.Line))
 	}
 	if line, twice := d.lines[name]; twice {

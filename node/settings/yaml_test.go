@@ -103,7 +103,7 @@ func FuzzSettingsFile(f *testing.F) {
 			return
 		}
 		for name := range d.values {
-			if !isSetting(name) {
+			if !Exists(name) {
 				t.Errorf("unknown setting %q was taken", name)
 			}
 		}

@@ -44,10 +44,14 @@ func (s Service) CheckForm(string) (faults []string) {
 		faults = append(faults, "[mode] must be "+Enforce+" or "+Observe)
 	}
 	if _, ok := parseURL(s.URL); s.URL != "" && !ok {
-		faults = append(faults, "[url] must be an http or https URL without a user or a query, such as https://orders.example")
+		faults = append(faults, "[url] must be "+cmp.Or(addressAdvice(s.URL), "an http or https URL with a plain host and path, and no user, query or fragment, such as https://orders.example"))
 	}
 	if u, ok := parseURL(s.Upstream); s.Upstream != "" && (!ok || strings.TrimSuffix(u.Path, "/") != "") {
-		faults = append(faults, "[upstream] must have only a scheme, a host and a port, such as http://127.0.0.1:8080")
+		fault := "[upstream] must have only a scheme, a host and a port, such as http://127.0.0.1:8080"
+		if advice := addressAdvice(s.Upstream); advice != "" {
+			fault = "[upstream] must be " + advice
+		}
+		faults = append(faults, fault)
 	}
 	if _, valid := ParseOutage(s.Outage); !valid {
 		faults = append(faults, "[outage] must be a time from 0 to 24h, as a whole number with a unit, such as 90s or 1h")
@@ -221,6 +225,31 @@ func parseURL(text string) (*url.URL, bool) {
 	port, err := strconv.ParseUint(cmp.Or(u.Port(), "1"), 10, 16)
 	_, plain := ParsePath(cmp.Or(u.Path, "/"))
 	return u, err == nil && port > 0 && plain
+}
+
+// hostAndPort splits a URL without a user, even one that url.Parse refuses.
+var hostAndPort = regexp.MustCompile(`^(?i:https?)://(\[[^\]]*\]|[^/:@?#\[]*)(:[^/:@?#]*)?(?:/[^@]*)?$`)
+
+// addressAdvice returns what a URL with a wrong scheme, host or port must be, or "". It does not repeat the URL,
+// which may have a password.
+func addressAdvice(text string) string {
+	if scheme, _, _ := strings.Cut(strings.ToLower(text), "://"); scheme != "http" && scheme != "https" {
+		return "a URL that begins with http:// or https://"
+	}
+	parts := hostAndPort.FindStringSubmatch(text)
+	if parts == nil {
+		return ""
+	}
+	host := parts[1]
+	switch port, err := strconv.ParseUint(cmp.Or(parts[2], ":1")[1:], 10, 16); {
+	case strings.Contains(host, "*"):
+		return "the URL of one host, without a wildcard; create a service for each host"
+	case utf8.RuneCountInString(host) != len(host):
+		return "in ASCII: write an internationalized host name in Punycode, such as xn--bcher-kva.example"
+	case err != nil || port == 0:
+		return "a URL whose port is a number from 1 to 65535"
+	}
+	return ""
 }
 
 // NormalURL returns the one spelling that all spellings of a service's URL share, or "" if the text

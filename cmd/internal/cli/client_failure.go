@@ -126,8 +126,8 @@ func (at Place) refusal(e *jetonclient.Error) error {
 		return fmt.Errorf("the response of %s %w (%s)", at, ErrNotExpected, UpgradeAdvice)
 	case e.Status/100 == 2:
 		return fmt.Errorf("the response of %s %w", at, ErrNotExpected)
-	case isInvalid && !strings.Contains(invalid, ";2: "): // the only error needs no number
-		reason = strings.TrimSuffix(invalid, ";")
+	case isInvalid:
+		reason = ListFaults(splitFaults(invalid))
 	case e.Status/100 == 3 && location != "":
 		reason = fmt.Sprintf("the server redirects to %q, which this command does not follow: give the right address with --url", location)
 	case e.Status == http.StatusBadRequest && strings.Contains(string(e.Body), "HTTP request to an HTTPS server"):

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -20,6 +18,7 @@ import (
 // Errors end up in the logs of build jobs, and people put secrets in the wrong place on a
 // command line. A token can be recognised by its form, but a password cannot. So an error
 // does not repeat a word that the command had no use for, unless it is too short to be one.
+// A password is unlikely in place of a command or a flag's value, so ordinary words are shown there.
 
 // unexpected returns a word that a command cannot use, as an error may show it.
 func unexpected(word string) string {
@@ -38,35 +37,56 @@ func WithExtra(args []string, n int, separator string) string {
 	return strings.Join(shown, separator)
 }
 
-var flagName = regexp.MustCompile(`^[a-zA-Z_.-]*`)
+var (
+	// separators matches the punctuation of names, times, addresses and rules, but not the colon of USER:PASSWORD.
+	separators = regexp.MustCompile(`://|: |[ ,=/*]`)
+	// ordinaryPart matches a word, or a number with its unit, such as orders, host1, GET, 1h30m or 04T13.
+	ordinaryPart = regexp.MustCompile(`^([a-z]*|[a-z]{1,4}\d|[A-Z]{1,7}|\d{1,5}[a-z]*|(\d{1,2}[dhmsTZ])+\d{0,2})(:\d{1,5}Z?)*:?$`)
+	dateForm     = regexp.MustCompile(`^\d{4}-\d\d-\d\d[T ][\d:.+Z -]*$`)
+)
 
-// ParseError words an error of cobra or pflag without the values that they would repeat.
-func ParseError(cmd *cobra.Command, err error) string {
-	if words := cmd.Flags().Args(); cmd.HasSubCommands() && len(words) > 0 { // its flags are unknown for that reason
-		return unknownCommand(cmd, words...)
+// maxOrdinary is the length above which unbroken text may be a passphrase or an imported key.
+const maxOrdinary = 15
+
+// isOrdinary reports whether text has only short words and numbers, unlike a key or a strong password.
+func isOrdinary(text string) bool {
+	if len(text) < MinPassword || dateForm.MatchString(text) {
+		return true
 	}
-	if e, ok := errors.AsType[*pflag.NotExistError](err); ok {
-		if e.GetSpecifiedShortnames() != "" {
-			name := fmt.Sprintf("-%.1s", e.GetSpecifiedName())
-			return "unknown flag: " + name + cmp.Or(flagAdvice(cmd, name), "; if this is a name that begins with a dash, put -- before it")
+	for _, word := range separators.Split(text, -1) {
+		for part := range strings.FieldsFuncSeq(word, func(r rune) bool { return strings.ContainsRune("-_.", r) }) {
+			if len(word) > maxOrdinary || !ordinaryPart.MatchString(part) {
+				return false
+			}
 		}
-		name := flagName.FindString(safetext.Redact(e.GetSpecifiedName()))
-		return "unknown flag: --" + name + unexpected(strings.TrimPrefix(e.GetSpecifiedName(), name)) + flagAdvice(cmd, "--"+name)
 	}
-	if e, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
-		return strings.ReplaceAll(e.Error(), strconv.Quote(e.GetValue()), strconv.Quote(unexpected(e.GetValue())))
+	return len(text) <= maxOrdinary || strings.ContainsAny(text, "/=:")
+}
+
+// QuoteValue quotes the value of a flag that takes no secret, unless the value looks like a secret.
+func QuoteValue(text string) string {
+	if isOrdinary(text) {
+		return strconv.Quote(text)
 	}
-	if e, ok := errors.AsType[*pflag.InvalidSyntaxError](err); ok {
-		return "bad flag syntax: " + unexpected(e.GetSpecifiedFlag())
+	return safetext.Redacted
+}
+
+// ListFaults gives each of several faults its own line.
+func ListFaults(faults []string) string {
+	if len(faults) == 1 {
+		return faults[0]
 	}
-	// Cobra has no type for this error.
-	rest, unknown := strings.CutPrefix(err.Error(), "unknown command ")
-	quoted, _ := strconv.QuotedPrefix(rest)
-	word, notQuoted := strconv.Unquote(quoted)
-	if !unknown || notQuoted != nil {
-		return err.Error()
+	return fmt.Sprintf("correct these %d mistakes:\n  %s", len(faults), strings.Join(faults, "\n  "))
+}
+
+// splitFaults splits what follows "Validation Failed: 1: " in a response.
+func splitFaults(numbered string) (faults []string) {
+	for rest, more := strings.TrimSuffix(numbered, ";"), true; more; {
+		var fault string
+		fault, rest, more = strings.Cut(rest, fmt.Sprintf(";%d: ", len(faults)+2))
+		faults = append(faults, fault)
 	}
-	return unknownCommand(cmd, word)
+	return faults
 }
 
 // errorText makes the message of a failed command safe for a terminal and for a log.
@@ -88,6 +108,10 @@ func (p *Program) errorText(cmd *cobra.Command, message string) string {
 // environment, or that stand where the name of a secret's file belongs and are not a path.
 func (p *Program) misplacedSecrets(cmd *cobra.Command) (secrets []string) {
 	words := slices.Clone(cmd.Flags().Args())
+	for _, arg := range p.args { // a flag does not keep a value that it has refused
+		_, value, _ := strings.Cut(arg, "=")
+		words = append(append(words, arg, value), strings.Fields(arg)...)
+	}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		value := f.Value.String()
 		if strings.HasSuffix(f.Name, "-file") && f.Name != "output-file" && !looksLikePath(value) {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"jeton/internal/text/levenshtein"
 )
 
 // synonyms has the words that people try from other programs, by the name of the command or flag that they mean.
@@ -20,7 +22,9 @@ var synonyms = map[string]string{
 	"token": "key keys apikey", "service": "rule rules policy", "audit": "log logs events", "fleet": "guards proxies",
 	"settings": "config", "login": "signin auth", "whoami": "auth", "logout": "signout", "budget": "quota",
 
-	"--output": "--format --json", "--expires": "--ttl --lifetime", "--role": "--roles", "--version": "-v",
+	"--output": "--format --json", "--expires": "--ttl --lifetime --expiry --expiration", "--role": "--roles", "--version": "-v",
+	"--listen": "--port", "--url": "--host --server", "--cacert": "--ca --insecure -k", "--user": "-u --username",
+	"--rule": "--allow", "--yes": "--force",
 }
 
 func means(word, name string) bool { return slices.Contains(strings.Fields(synonyms[name]), word) }
@@ -64,15 +68,16 @@ func guesses(cmd *cobra.Command, words ...string) []*cobra.Command {
 	return below(cmd, func(name string) bool { return slices.Contains(cmd.SuggestionsFor(word), name) })
 }
 
-// UnknownCommand returns a word that is no command of cmd, as an error may show it. It hides a long word that
-// resembles none, which may be a password.
+// UnknownCommand returns a word that is no command of cmd, as an error may show it. It hides a word that
+// resembles none and may be a password.
 func UnknownCommand(cmd *cobra.Command, word string) string {
 	for name := range synonyms {
 		if name == word || means(word, name) {
 			return word
 		}
 	}
-	if guesses(cmd, word) != nil {
+	afterUser := cmd.Flags().Changed("user") || cmd.Flags().Arg(0) != word // the root cannot parse past --user
+	if guesses(cmd, word) != nil || isOrdinary(word) && !afterUser {
 		return word
 	}
 	return unexpected(word)
@@ -91,18 +96,48 @@ func unknownCommand(cmd *cobra.Command, words ...string) string {
 	for _, c := range below(cmd, func(string) bool { return true }) {
 		names = append(names, c.Name())
 	}
-	if names == nil {
-		return message + ", which takes no arguments"
-	}
 	return message + ", which has: " + strings.Join(names, ", ")
 }
 
-// flagAdvice names the flag of cmd that an unknown one, such as --format, may mean. It returns "" if there is none.
-func flagAdvice(cmd *cobra.Command, unknown string) (advice string) {
-	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if !f.Hidden && means(unknown, "--"+f.Name) {
-			advice = "; did you mean '" + strings.TrimSpace("--"+f.Name+" "+Placeholder(f)) + "'?"
+// flagNames returns the flags that the help shows, without --help.
+func flagNames(flags *pflag.FlagSet) (names []string) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden && f.Name != "help" {
+			names = append(names, f.Name)
 		}
 	})
-	return advice
+	return names
+}
+
+// flagList returns a further line for an error, with the command's own flags.
+func flagList(cmd *cobra.Command) string {
+	if names := flagNames(cmd.LocalFlags()); names != nil {
+		return "\nthis command's flags are: --" + strings.Join(names, ", --")
+	}
+	return ""
+}
+
+// flagAdvice says what an unknown flag, such as --format, may mean. It returns "" if nothing fits.
+func flagAdvice(cmd *cobra.Command, unknown string) string {
+	word, names := strings.TrimLeft(unknown, "-"), flagNames(cmd.Flags())
+	if args := strings.Fields(cmd.Use)[1:]; len(word) > 3 && len(args) > 0 && strings.Contains(args[0], strings.ToUpper(word)) {
+		return "; give " + strings.ToUpper(word) + " as an argument, without a flag"
+	}
+	nearest := levenshtein.Nearest(word, names, min(len(word)/2, 2))
+	for _, fits := range []func(name string) bool{
+		func(name string) bool { return name == word || means(unknown, "--"+name) },
+		func(name string) bool { return strings.Contains("-"+name+"-", "-"+word+"-") },
+		func(name string) bool { return name == nearest || strings.HasPrefix(word, name+"-") },
+	} {
+		var meant []string
+		for _, name := range names {
+			if fits(name) {
+				meant = append(meant, "'"+strings.TrimSpace("--"+name+" "+strings.Trim(Placeholder(cmd.Flag(name)), "'"))+"'")
+			}
+		}
+		if meant != nil {
+			return "; did you mean " + strings.Join(meant, " or ") + "?"
+		}
+	}
+	return ""
 }

@@ -42,7 +42,7 @@ func (c *Client) Missing(kind, name string) error {
 	if kind == "account" && strings.HasPrefix(name, "elastic/") { // reserved for built-in accounts
 		return &MissingError{kind, name, "list those that do with: " + c.Command("jeton account list", "--all")}
 	}
-	return &MissingError{kind, name, "create it with: " + c.Command(CommandOf(kind)+" create", "", name)}
+	return &MissingError{kind, name, "check the name in '" + CommandOf(kind) + " list', or create it with: " + c.Command(CommandOf(kind)+" create", "", name)}
 }
 
 // CommandOf returns the command that manages a kind of thing, such as "role mapping".

@@ -37,7 +37,12 @@ func SplitName(args []string) []string {
 // Named lets a command that works with an account and a name take both as one argument, as Jeton prints them.
 func Named(cmd *cobra.Command) *cobra.Command {
 	check, run := cmd.Args, cmd.RunE
-	cmd.Args = func(cmd *cobra.Command, args []string) error { return check(cmd, SplitName(args)) }
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 1 && len(SplitName(args[:1])) == 2 { // the first argument is the whole name
+			return cobra.ExactArgs(1)(cmd, args)
+		}
+		return check(cmd, SplitName(args))
+	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return run(cmd, SplitName(args)) }
 	return cmd
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"jeton/internal/text/safetext"
-	"jeton/internal/text/timevalue"
 )
 
 // Choice is the value of a flag that takes one of a few words.
@@ -38,27 +36,6 @@ func (c *Choice) Set(text string) error {
 	}
 	c.Value = text
 	return nil
-}
-
-// APITime is the value of a flag with a time that the API reads, such as 90d.
-type APITime string
-
-func (t *APITime) String() string { return string(*t) }
-
-func (t *APITime) Type() string { return "duration" }
-
-func (t *APITime) Set(text string) error {
-	if _, err := timevalue.Parse("", text); err != nil {
-		return errors.New("must be a whole number with a unit, such as 90d, 12h or 30m")
-	}
-	*t = APITime(text)
-	return nil
-}
-
-// Duration returns the time, or 0 if the flag was not given.
-func (t APITime) Duration() time.Duration {
-	d, _ := timevalue.Parse("", string(t)) // Set has checked it
-	return d
 }
 
 // OutputFlag adds -o, which takes text and json in every command. The word table means text too, and so does

@@ -108,7 +108,7 @@ func checkBuiltInArgs(root *cobra.Command, words []string) {
 		case "help":
 			cmd.Args = func(_ *cobra.Command, args []string) error {
 				if _, _, err := root.Find(args); err != nil {
-					return UsageErrorf("there is no help for %q", UnknownCommand(root, args[0]))
+					return UsageErrorf("there is no help for %q; 'jeton help' lists the commands", UnknownCommand(root, args[0]))
 				}
 				return nil
 			}
@@ -179,10 +179,10 @@ func (p *Program) report(cmd *cobra.Command, err error) int {
 		tool.Message = p.errorText(cmd, tool.Message)
 		return tool.report(p.Stderr)
 	case errors.As(err, &usage) || !p.parsed:
-		fmt.Fprintf(p.Stderr, "jeton: %s\nusage: %s\nRun '%s --help' for more.\n", p.errorText(cmd, ParseError(cmd, err)), cmd.UseLine(), cmd.CommandPath())
+		fmt.Fprintf(p.Stderr, "jeton: %s\nusage: %s\nRun '%s --help' for more.\n", p.errorText(cmd, p.usageText(cmd, err)), cmd.UseLine(), cmd.CommandPath())
 		return ExitUsage
 	default:
-		fmt.Fprintf(p.Stderr, "jeton: %s\n", p.errorText(cmd, err.Error()))
+		fmt.Fprintf(p.Stderr, "jeton: %s\n", p.errorText(cmd, p.failureText(err)))
 		return exitFailed
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"jeton/internal/text/levenshtein"
+	"jeton/security/account"
 )
 
 // RoleNames returns the roles that exist; for a delegate, those that it may grant.
@@ -29,7 +30,9 @@ func (p *Program) WarnMissingRoles(ctx context.Context, c *Client, names []strin
 				continue
 			}
 		}
-		if meant := Nearest(name, known); meant != "" {
+		if slices.Contains(account.ClusterPrivileges(), name) {
+			p.Notef("warning: role %s does not exist; that is a privilege, and 'jeton role create --help' shows how to put it into a role", name)
+		} else if meant := Nearest(name, known); meant != "" {
 			p.Notef("warning: role %s does not exist; did you mean %s?", name, meant)
 		} else {
 			p.Notef("warning: %v", c.Missing("role", name))

@@ -35,10 +35,10 @@ With --manage, its holders manage some service accounts and their credentials th
 
     jeton role create shop-admin --manage 'shop/*' --may-grant 'shop-*'
 
-For all other privileges, such as those in the cluster itself, write the role as JSON:
+For all other privileges, such as those in the cluster itself, write the role as JSON.
+The privilege manage_security changes accounts, tokens, services, users and roles.
 
-    echo '{"cluster":["monitor"]}' > role.json
-    jeton role create watcher --file role.json`,
+` + readOnlyHelp,
 		Args: cobra.ExactArgs(1),
 	}
 	if verb == record.Update {

@@ -61,6 +61,15 @@ func changed(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Cho
 	return p.Changed(output, name, result)
 }
 
+const readOnlyHelp = `A read-only user needs a role with the privileges monitor and read_security. Add read_audit for
+the audit log:
+
+    echo '{"cluster":["monitor","read_security"]}' | jeton role create read-only --file -
+    jeton user create ann --role read-only
+
+The built-in roles viewer and editor come from Elasticsearch, and cannot list or change services,
+accounts or tokens. The role superuser may do everything.`
+
 const newPasswordHelp = `The command asks for the new password twice. Without a terminal, stdin contains it.
 --password-file has your own password, not the new one.`
 
@@ -85,7 +94,7 @@ func userWriteCommand(p *cli.Program, f *cli.ClientFlags, verb record.Verb) *cob
 	cmd := &cobra.Command{
 		Use:   string(verb) + " NAME",
 		Short: "Create a user",
-		Long:  "Create a user. " + newPasswordHelp,
+		Long:  "Create a user. " + newPasswordHelp + "\n\n" + readOnlyHelp,
 		Args:  cobra.ExactArgs(1),
 	}
 	roleValues := cli.RoleFlag(cmd.Flags(), "user")

@@ -128,11 +128,12 @@ func (m *moment) Set(text string) error {
 		*m = moment(text)
 		return nil
 	}
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly} {
-		if t, err := time.ParseInLocation(layout, strings.Replace(text, " ", "T", 1), time.Local); err == nil {
-			*m = moment(t.UTC().Format(time.RFC3339Nano))
-			return nil
-		}
+	switch date, err := cli.ParseDate(text); {
+	case err == nil:
+		*m = moment(date.UTC().Format(time.RFC3339Nano))
+		return nil
+	case errors.Is(err, cli.ErrNoSuchDate):
+		return err
 	}
 	return errors.New("must be an age such as 2h or 7d, or a time such as 2026-05-04, '2026-05-04 13:00' or 2026-05-04T13:00:00Z")
 }

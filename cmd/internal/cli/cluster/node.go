@@ -128,11 +128,11 @@ to stdout:
     jeton start --join-file token      # on the new node`,
 		Args: cobra.NoArgs,
 	}
-	cmd.Flags().Var(&ttl, "expires", "`duration` until the token expires, such as 30m (default 24h)")
+	cmd.Flags().Var(&ttl, "expires", "`duration` until the token expires, such as 30m, or a date (default 24h)")
 	cli.KeepSpelling(cmd.Flags(), "ttl", "expires")
 	output := cli.OutputFlag(cmd.Flags(), "value")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		token, expires, err := c.API.CreateJoinToken(ctx, string(ttl))
+		token, expires, err := c.API.CreateJoinToken(ctx, ttl.Text())
 		if err != nil {
 			return c.Explained(err)
 		}

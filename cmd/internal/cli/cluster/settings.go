@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
+	"jeton/node/settings"
 )
 
 func SettingsCommand(p *cli.Program) *cobra.Command {
@@ -60,7 +62,7 @@ func settingsSetCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Use:   "set NAME=VALUE...",
 		Short: "Change settings of the cluster",
 		Long: `Change settings of the cluster: all that you name, or none of them. Commas separate
-the values of a list, and an empty value restores the default:
+the values of a list, which replace the whole list. An empty value restores the default:
 
     jeton settings set oauth.issuer=https://jeton.example auth.lease=
 
@@ -72,8 +74,11 @@ The settings of one node are in its jeton.yml instead.`,
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		for i, arg := range args {
 			name, value, ok := strings.Cut(arg, "=")
-			if _, twice := values[name]; !ok || name == "" || twice {
-				return cli.UsageErrorf("argument %d must have the form NAME=VALUE, with a name that no other has", i+1)
+			if !ok || name == "" {
+				return cli.UsageErrorf("argument %d must have the form NAME=VALUE, without spaces, such as auth.lease=5s", i+1)
+			}
+			if _, twice := values[name]; twice {
+				return cli.UsageErrorf("argument %d repeats a setting; name it once, and separate the values of a list by commas", i+1)
 			}
 			values[name] = value
 		}
@@ -82,7 +87,7 @@ The settings of one node are in its jeton.yml instead.`,
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		set, err := c.API.ChangeSettings(ctx, values)
 		if err != nil {
-			return c.Explained(err)
+			return explainUnknownSetting(c, c.Explained(err), values)
 		}
 		for _, name := range slices.Sorted(maps.Keys(values)) {
 			if lost := weakSettings[name+"="+values[name]]; lost != "" {
@@ -92,4 +97,18 @@ The settings of one node are in its jeton.yml instead.`,
 		return p.Print(output, set, cli.Text("set "+cli.Visible(strings.Join(slices.Sorted(maps.Keys(values)), ", "))+"\n"))
 	})
 	return cmd
+}
+
+// explainUnknownSetting says where to find a setting that the cluster does not have. It returns other errors unchanged.
+func explainUnknownSetting(c *cli.Client, err error, values map[string]string) error {
+	for name := range values {
+		if !strings.Contains(err.Error(), "["+name+"], not recognized") {
+			continue
+		}
+		if settings.Exists(name) {
+			return fmt.Errorf("%s is a setting of each node, so nothing was changed; set it in the node's jeton.yml, and restart the node", name)
+		}
+		return fmt.Errorf("%w\na node's settings are in its jeton.yml; list the cluster's with: %s", err, c.Command("jeton settings list", ""))
+	}
+	return err
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -89,6 +90,9 @@ func issuerWriteCommand(g *group, verb Verb) *cobra.Command {
 			return cli.UsageErrorf("--url is the address of Jeton; give the issuer's as --issuer-url")
 		}
 		if verb == Create && flag("replace") != "true" && given.WithDefaults().URL == "" {
+			if given.Preset != "" && !slices.Contains(trust.Presets(), given.Preset) {
+				return cli.UsageErrorf("--preset must be one of %s", strings.Join(trust.Presets(), ", "))
+			}
 			return cli.UsageErrorf("give the issuer's address as --issuer-url, or a --preset that has one: github, gitlab, google, kubernetes")
 		}
 		return nil
@@ -104,7 +108,7 @@ func issuerListCommand(g *group) *cobra.Command {
 	cmd := listCommand(g, []string{"NAME", "URL", "KEYS", "TRUSTS", "LAST USED"}, row, func(ctx context.Context, c *cli.Client, _ cli.Selection, add func(shown[trust.IssuerInfo]) error) error {
 		return each(ctx, c, g.kind, jetonclient.Filter{Parameters: map[string]string{"unused_for": string(unused)}}, add)
 	})
-	cmd.Flags().Var(&unused, "unused", "list only issuers through which nothing was used or created within this `duration`, such as 90d; at least 1h")
+	cmd.Flags().Var(cli.Age{APITime: &unused}, "unused", "list only issuers through which nothing was used or created within this `duration`, such as 90d, or since a date; at least 1h")
 	return cmd
 }
 

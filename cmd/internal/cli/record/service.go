@@ -18,8 +18,6 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
-	"jeton/internal/text/levenshtein"
-	"jeton/internal/text/spelling"
 	"jeton/security/service"
 )
 
@@ -105,34 +103,6 @@ func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
 		return err
 	}
 	return cmd
-}
-
-// rulesFlag is the value of --rule. Only the node checks the values of a rule.
-type rulesFlag map[string]resource.Body
-
-func (rulesFlag) Type() string { return "'NAME: KEY=VALUE,VALUE ...'" }
-
-func (rulesFlag) String() string { return "" }
-
-func (rules rulesFlag) Set(text string) error {
-	name, conditions, ok := strings.Cut(text, ":")
-	if _, twice := rules[name]; !ok || twice {
-		return errors.New("must have a name of its own and conditions, such as 'web: accounts=shop/web,shop/app methods=GET'")
-	}
-	rule := resource.Body{}
-	allow, _ := resource.Lookup(resource.Services.Fields, "allow")
-	for _, condition := range strings.Fields(conditions) {
-		key, values, _ := strings.Cut(condition, "=")
-		if _, known := resource.Lookup(allow.Fields, key); !known {
-			if levenshtein.Negations(key) > 0 {
-				return errors.New(spelling.NoNegations)
-			}
-			return errors.New("each condition must begin with accounts=, roles=, people=, methods= or paths=, and have no space")
-		}
-		resource.Set(rule, key, append(resource.Value[[]string](rule, key), strings.Split(values, ",")...))
-	}
-	rules[name] = rule
-	return nil
 }
 
 var errNoRule = errors.New("the service has no rule")

@@ -63,7 +63,7 @@ func trustListCommand(g *group) *cobra.Command {
 		return each(ctx, c, g.kind, jetonclient.Filter{Parent: selected.Account(), Parameters: map[string]string{"issuer": issuer, "unused_for": string(unused)}}, add)
 	})
 	cmd.Flags().StringVar(&issuer, "issuer", "", "list only the trusts of the issuer with this `name`")
-	cmd.Flags().Var(&unused, "unused", "list only trusts that were neither used nor created within this `duration`, such as 90d; at least 1h")
+	cmd.Flags().Var(cli.Age{APITime: &unused}, "unused", "list only trusts that were neither used nor created within this `duration`, such as 90d, or since a date; at least 1h")
 	cmd.Long += "\n\nUses are recorded by the hour, and shown after about a minute."
 	return cmd
 }

@@ -64,6 +64,12 @@ names another.`,
 			if len(args) == 0 {
 				return nil
 			}
+			if strings.Contains(args[0], "://") {
+				return cli.UsageErrorf("put --url before the address of the cluster")
+			}
+			if !strings.Contains(args[0], "/") {
+				return cli.UsageErrorf("the account must have the form NAMESPACE/NAME, such as shop/web; to sign in through SSO, give no name")
+			}
 			return cobra.MatchAll(cobra.ExactArgs(1), cli.AccountArg)(cmd, args)
 		},
 	}

@@ -49,7 +49,7 @@ With --enroll, nobody sees the secret. The command prints a string for 'jeton en
 one machine makes the secret itself.`,
 		Args: cobra.MatchAll(cobra.RangeArgs(1, 2), cli.AccountArg),
 	}
-	cmd.Flags().Var(&expires, "expires", "`duration` until the token expires, such as 12h or 90d (default never, or the cluster's service_token.max_lifetime)")
+	cmd.Flags().Var(&expires, "expires", "`duration` until the token expires, such as 12h or 90d, or a date (default never, or the cluster's service_token.max_lifetime)")
 	renewable := cmd.Flags().Bool("renewable", false, "let the token replace itself with 'jeton token renew'; it must expire")
 	roles := cli.RoleFlag(cmd.Flags(), "token")
 	enroll, output := registerEnroll(cmd.Flags()), tokenOutputFlags(cmd.Flags())
@@ -74,6 +74,7 @@ one machine makes the secret itself.`,
 		if err != nil {
 			return cli.MissingOr(ctx, err, c.Account, args[0])
 		}
+		warnRenewsPastDate(p, expires, token)
 		return printToken(p, c, output, "created", args[0], token)
 	}))
 	return cmd
@@ -85,6 +86,13 @@ func lifetime(expires cli.APITime) (time.Duration, error) {
 		return 0, fmt.Errorf("--expires must be greater than zero, but was %s: give a time such as 90d, or leave the flag out", expires)
 	}
 	return expires.Duration(), nil
+}
+
+// warnRenewsPastDate corrects the belief that a date in --expires ends a renewable token.
+func warnRenewsPastDate(p *cli.Program, expires cli.APITime, token jetonclient.IssuedToken) {
+	if _, err := cli.ParseDate(string(expires)); err == nil && token.Renewable {
+		p.Notef("warning: the token is renewable, so it can outlive %s; revoke it if access must end then", expires)
+	}
 }
 
 // tokenRoles resolves --role, and warns about roles that the token will not have for now.
@@ -124,7 +132,7 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 		Args: cli.AccountAndNameArgs,
 	}
 	cmd.Flags().Var(&grace, "grace", "`duration` for which the previous secret still works, such as 1h; 0 revokes it at once (default 24h)")
-	cmd.Flags().Var(&expires, "expires", "extend the token: `duration` from now until the new secret expires, such as 90d")
+	cmd.Flags().Var(&expires, "expires", "extend the token: `duration` from now until the new secret expires, such as 90d, or a date")
 	renewable := cmd.Flags().Bool("renewable", false, "let the new secret replace itself with 'jeton token renew'; --renewable=false ends that")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before revoking a previous secret that is in use")
 	enroll, output := registerEnroll(cmd.Flags()), tokenOutputFlags(cmd.Flags())
@@ -155,12 +163,13 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 		err = cli.MissingOr(ctx, err, c.Account, args[0])
 		switch revoked := (jetonclient.Revocations{Accounts: args[:1]}); {
 		case cli.IsStatus(err, http.StatusNotFound):
-			return p.Gone(ctx, c, revoked, fmt.Errorf("token %s/%s does not exist; create it with: %s", args[0], args[1], c.Command("jeton token create", enrollFlag(enroll.wanted), args...)))
+			return p.Gone(ctx, c, revoked, fmt.Errorf("token %s/%s does not exist; check the name in 'jeton token list', or create it with: %s", args[0], args[1], c.Command("jeton token create", enrollFlag(enroll.wanted), args...)))
 		case cli.IsMissing(err):
 			return p.Gone(ctx, c, revoked, err)
 		case err != nil:
 			return err
 		}
+		warnRenewsPastDate(p, expires, token)
 		if err := printToken(p, c, output, "rotated", args[0], token); err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package tokens
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -36,7 +37,10 @@ func (e *enrollFlags) issue(ctx context.Context, c *cli.Client, request func(wit
 	case !e.wanted && e.within != "":
 		return token, cli.UsageErrorf("--enroll-within needs --enroll")
 	case !e.wanted:
-		return request(0)
+		if token, err = request(0); err != nil && strings.Contains(err.Error(), "a renewable token must expire") {
+			err = errors.New("a renewable token must expire: add --expires with the lifetime of each secret, such as --expires 30d")
+		}
+		return token, err
 	case within <= 0: // to the client, 0 would ask for the secret
 		return token, errors.New("--enroll-within must be greater than zero: give a time such as 1h")
 	case !renewable && e.flags.Changed("renewable"):

@@ -92,9 +92,9 @@ mark follows the creator of a token from an earlier release, which did not recor
 an enrolled token, it is the machine's address, and who was given the enrollment string.`,
 		Args: cli.SelectionArg,
 	}
-	cmd.Flags().Var(&unused, "unused", "list only tokens that were neither used nor created within this `duration`, such as 90d; at least 1h")
+	cmd.Flags().Var(cli.Age{APITime: &unused}, "unused", "list only tokens that were neither used nor created within this `duration`, such as 90d, or since a date; at least 1h")
 	cmd.Flags().BoolVar(&imported, "imported", false, "list only tokens with an imported key, also as the previous secret of a rotation")
-	cmd.Flags().Var(&expiring, "expiring", "list only tokens that are still valid and expire within this `duration`, such as 30d; renewable ones only if they are overdue")
+	cmd.Flags().Var(&expiring, "expiring", "list only tokens that are still valid and expire within this `duration`, such as 30d, or before a date; renewable ones only if they are overdue")
 	cmd.Flags().StringVar(&createdBy, "created-by", "", "list only tokens whose secret, or previous secret, was given to the user or person with this `name`")
 	output := cli.OutputFlag(cmd.Flags()).WithCSV()
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {

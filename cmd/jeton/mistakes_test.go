@@ -1,0 +1,167 @@
+package main
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/program"
+	"jeton/internal/testing/testkit"
+)
+
+// typed splits a command line as a shell does, with single quotes only.
+func typed(line string) (words []string) {
+	for _, word := range regexp.MustCompile(`'[^']*'|\S+`).FindAllString(line, -1) {
+		words = append(words, strings.Trim(word, "'"))
+	}
+	return words
+}
+
+func TestAWrongCommandLineNamesTheMistake(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		const create = "service create shop/a "
+		for _, mistake := range [][2]string{
+			{"audit --since yesterday", `invalid value "yesterday" for --since: must be an age`},
+			{"audit --since '2 hours ago'", `"2 hours ago"`},
+			{"audit --since", "--since needs a value, as in --since TIME"},
+			{"audit -since 2h", "did you mean '--since TIME'?"},
+			{"audit --acount a", "did you mean '--account ACCOUNT'?"},
+			{"audit --follow", "flags are: --account, --action"},
+			{"audit shop/web", `unexpected argument "shop/web"`},
+			{"service rename a b", `unknown command "rename"`},
+			{"guard", "SERVICE is missing\nSERVICE is a service, such as shop/orders."},
+			{"guard a/b --listen http://localhost:8080", `"http://localhost:8080"`},
+			{"login https://jeton.example", "--url"},
+			{"dev --http-port 70000", "from 0 to 65535"},
+			{"token create a/b --name c", "give NAME as an argument"},
+			{"token create a/b --expires --renewable", "--expires needs a value"},
+			{"token create a/b --expires 1999-06-01", `"1999-06-01" for --expires: must be in the future`},
+			{"token create a/b --expires 2127-02-30", "no such day"},
+			{"token list --unused 2127-06-01", "must be in the past"},
+			{"token create a/b/c --renewable true", "--renewable=false"},
+			{"token create a/b/c –expires 3d", "typographic dash"},
+			{"token revoke a/b/c shop/web/host2", `unexpected argument "shop/web/host2"`},
+			{"account create a/b --description my app", "--description, put the whole value in quotes"},
+			{"account create a/b --role one two", "repeat --role"},
+			{"user create ann sunshine", "unexpected argument 2"},
+			{"issuer create a --preset gthub", "--preset must be one of"},
+			{create + "--rule web: accounts=shop/web", "in quotes"},
+			{create + "--rule web:accounts=shop/web methods=GET", "in quotes"},
+			{create + "--rule 'web: acounts=shop/web metods=GET'", "did you mean accounts=?\n  \"metods\" is not a key; did you mean methods=?"},
+			{create + "--rule 'web: roles=a' --rule 'web: roles=b'", "another --rule has the same name"},
+		} {
+			jeton(t, nil, "", typed(mistake[0])...).expect(t, exitUsage, "", mistake[1])
+		}
+	})
+}
+
+func TestNoCommandOnlyCountsItsArguments(t *testing.T) {
+	t.Parallel()
+	for _, cmd := range allCommands(program.Root(&cli.Program{})) {
+		for _, args := range [][]string{nil, {"a/b", "c", "d"}} {
+			if cmd.ValidateArgs(args) == nil {
+				continue
+			}
+			o := jeton(t, nil, "", append(strings.Fields(cmd.CommandPath())[1:], args...)...)
+			if o.code != exitUsage || strings.Contains(o.stderr, "arg(s)") || strings.Contains(o.stderr, "unknown command") {
+				t.Errorf("%s %v: %+v", cmd.CommandPath(), args, o)
+			}
+		}
+	}
+}
+
+func TestAWrongCommandLineHidesWhatCouldBeASecret(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		hides := func(env []string, secret string, lines ...string) {
+			for _, line := range lines {
+				if o := jeton(t, env, "", typed(strings.ReplaceAll(line, "@@", secret))...); o.code != exitUsage || strings.Contains(o.stderr, secret) {
+					t.Errorf("%s: %+v", line, o)
+				}
+			}
+		}
+		anywhere := []string{"'@@'", "service '@@'", "audit --since '@@'", "audit '--only=@@'", "dev --nodes 0 --log-level '@@'", "service create a/b --rule 'web: @@'"}
+		for _, secret := range []string{"hunter2", "Summer-2024", "p@ssword", "12345678", "kim:sunshine", "correct-horse-battery",
+			"1234-5678-9012-3456-7890", "k7Qm2/xW9pL/4zR8v/B1nT6=", "qwhfkzmxnvbrtlpdsgcy"} {
+			hides(nil, secret, anywhere...)
+		}
+		hides([]string{"JETON_PASSWORD=sunshine"}, "sunshine", anywhere...)
+		hides(nil, "sunshine", "user create kim @@", "status --user kim @@", "token --user kim @@ list", "--user kim @@ status", "status -p@@")
+	})
+}
+
+func TestARefusedChangeNamesTheMistake(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o := newOperator(t)
+		o.must("account", "create", "shop/web")
+		o.must("token", "create", "shop/web/host1")
+		const create = "service create shop/a "
+		for _, mistake := range [][2]string{
+			{"token create shop/web --renewable", "--expires"},
+			{"token rotate shop/web/host1 --renewable", "--expires"},
+			{"token create shop/wbe", "jeton account list"},
+			{"role delete raeder", "jeton role list"},
+			{"token import nothing.csv", "check the path"},
+			{"settings set http.port=9201", "jeton.yml"},
+			{create + "--observe --mode enforce", "give only one of --mode and --observe"},
+			{"settings set colour=red", "jeton settings list"},
+			{create + "--rule 'web: accounts=web methods=get'", "\n  the rule [web]: [methods]"},
+			{create + "--service-url https://bücher.example", "Punycode"},
+			{create + "--service-url https://*.example", "wildcard"},
+			{create + "--service-url https://a.example:99999", "1 to 65535"},
+			{create + "--upstream http://a.example:http", "1 to 65535"},
+			{create + "--upstream localhost:8080", "http:// or https://"},
+		} {
+			o.run(typed(mistake[0])...).expect(t, exitFailed, "", mistake[1])
+		}
+	})
+}
+
+func TestADateWorksInPlaceOfADuration(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o := newOperator(t)
+		day := func(n int) string { return time.Now().AddDate(0, 0, n).Format(time.DateOnly) }
+		o.must("account", "create", "shop/web")
+		o.must("token", "create", "shop/web/host1", "--expires", day(10))
+		for filter, listed := range map[string]bool{"--expiring=" + day(11): true, "--expiring=" + day(9): false, "--unused=" + day(-2): false} {
+			if list := o.must("token", "list", filter); strings.Contains(list, day(10)) != listed {
+				t.Errorf("%s:\n%s", filter, list)
+			}
+		}
+		o.must("token", "rotate", "shop/web/host1", "--grace", day(2)+" 13:00")
+		o.must("node", "join-token", "--expires", day(2))
+		o.must("trust", "list", "--unused", day(-2))
+		o.must("issuer", "list", "--unused", day(-2))
+		for _, line := range []string{"create shop/web/a --enroll", "create shop/web/b --renewable", "rotate shop/web/b"} {
+			if got := o.run(typed("token " + line + " --expires " + day(10))...); !strings.Contains(got.stderr, "can outlive") {
+				t.Errorf("%s: %+v", line, got)
+			}
+		}
+	})
+}
+
+func TestTheHelpIsEnoughToCreateAReadOnlyUser(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o := newOperator(t)
+		help := o.must("user", "create", "--help")
+		example := regexp.MustCompile(`echo '(.*)' \| jeton (.*)\n +jeton (.*)`).FindStringSubmatch(help)
+		if example == nil {
+			t.Fatal(help)
+		}
+		jeton(t, o.env, example[1], typed(example[2])...).expect(t, exitOK, "read-only was created\n", "")
+		o.must(typed(example[3])...)
+		o.run("user", "create", "kim", "--role", "read_security").expect(t, exitOK, "kim was created\n", "is a privilege")
+
+		o.env = append(o.env[:2:2], "JETON_USER=ann", "JETON_PASSWORD=a-new-password")
+		for _, group := range []string{"service", "token", "user", "node", "fleet"} {
+			o.must(group, "list")
+		}
+		o.run("account", "create", "shop/web").expect(t, exitFailed, "", "403")
+	})
+}
