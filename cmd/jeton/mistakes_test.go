@@ -35,6 +35,8 @@ func TestAWrongCommandLineNamesTheMistake(t *testing.T) {
 			{"guard", "SERVICE is missing\nSERVICE is a service, such as shop/orders."},
 			{"guard a/b --listen http://localhost:8080", `"http://localhost:8080"`},
 			{"login https://jeton.example", "--url"},
+			{"dev --log-level verbose", "must be one of error, warn"},
+			{`role create a --manage a"b`, "stray double quote"},
 			{"dev --http-port 70000", "from 0 to 65535"},
 			{"token create a/b --name c", "give NAME as an argument"},
 			{"token create a/b --expires --renewable", "--expires needs a value"},

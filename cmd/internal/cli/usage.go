@@ -153,12 +153,12 @@ func invalidValue(e *pflag.InvalidValueError) string {
 		return missingValue(f)
 	}
 	reason := strings.ReplaceAll(e.Unwrap().Error(), strconv.Quote(value), QuoteValue(value))
-	switch f.Value.Type() {
-	case "uint16":
+	switch {
+	case f.Value.Type() == "uint16":
 		reason = "must be a whole number from 0 to 65535"
-	case "Level":
+	case f.Name == "log-level":
 		reason = "must be one of error, warn, info, debug"
-	case "stringSlice":
+	case f.Value.Type() == "stringSlice":
 		reason = "has a stray double quote; separate the values only by commas"
 	}
 	return fmt.Sprintf("invalid value %s for --%s: %s", QuoteValue(value), f.Name, reason)
