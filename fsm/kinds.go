@@ -133,6 +133,21 @@ func (r *Restorable) into(s *State) error {
 	return nil
 }
 
+// StateOf returns a state with only these records, for reading a backup without a cluster. It refuses the records
+// of a later feature level, whose unknown fields may keep callers out.
+func StateOf(records []Restorable) (*State, error) {
+	s := new(State)
+	for _, r := range records {
+		if r.level() > Level {
+			return nil, fmt.Errorf("a record is from a newer release, with feature level %d: upgrade jeton", r.level())
+		}
+		if err := r.into(s); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
 // Counts are the numbers of records that a backup of the state holds.
 func (s *State) Counts() (c Counts) {
 	for _, k := range kinds {

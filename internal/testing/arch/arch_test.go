@@ -42,9 +42,9 @@ var rules = []rule{
 		foreign: []string{"golang.org/x/sys", "golang.org/x/term"},
 	},
 	commands("access", "cmd/internal/cli/record", "internal/person", "security/account"),
-	commands("apply", "cmd/internal/apply", "internal/resource"),
+	commands("apply", "cmd/internal/apply", "cmd/internal/cli/backup", "internal/resource"),
 	commands("audit", "internal/text/timevalue", "security/token"),
-	commands("backup", "admin/backup"),
+	commands("backup", "admin/backup", "fsm", "internal/resource", "security"),
 	{
 		pkg:     "cmd/internal/cli/child",
 		ours:    []string{"cmd/internal/cli"},

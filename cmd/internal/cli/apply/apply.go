@@ -10,7 +10,6 @@ import (
 	"math"
 	"runtime/debug"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -226,43 +225,4 @@ func runPlan(ctx context.Context, p *cli.Program, plan *apply.Plan, cluster appl
 			fmt.Fprintf(p.Stderr, "\rApplying: %d of %d", finished, len(plan.Steps))
 		}
 	})
-}
-
-func ExportCommand(p *cli.Program) *cobra.Command {
-	var f cli.ClientFlags
-	cmd := &cobra.Command{
-		Use:   "export [NAMESPACE...]",
-		Short: "Print the cluster's configuration as a file for 'jeton apply'",
-		Long: `Print the roles, role mappings, issuers, accounts, trusts and services that you may see, as
-a file that 'jeton apply' applies without a change. With namespaces, print only their
-accounts, trusts and services.
-
-The file is YAML, unless you give -o json. It holds no token, password or user, so it is not a
-backup: see 'jeton backup save'.`,
-	}
-	output := cli.OutputFlag(cmd.Flags(), "yaml")
-	f.Register(cmd.Flags())
-	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, namespaces []string) error {
-		defer limitMemory()()
-		actual, err := newConfigAPI(c).Config(ctx)
-		if err != nil {
-			return err
-		}
-		for i, namespace := range namespaces {
-			namespaces[i] = strings.TrimSuffix(namespace, "/*") // as in a delegation
-		}
-		file, err := apply.Export(actual, namespaces)
-		if err == nil && output.Value == "json" {
-			file, err = apply.AsJSON(file)
-		}
-		if err != nil {
-			return err
-		}
-		if err := apply.CheckExport(file, actual); err != nil {
-			p.Notef("warning: %v; export fewer namespaces, or upgrade jeton if the nodes are newer", err) // scripts may only keep or read the file
-		}
-		_, err = p.Stdout.Write(file)
-		return err
-	})
-	return cmd
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,8 @@ import (
 	"jeton/admin/backup"
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/fsm"
+	"jeton/internal/resource"
 	"jeton/internal/text/shell"
 )
 
@@ -34,7 +37,8 @@ unless you give the backup's passphrase. Existing trusts, services and role mapp
 their settings unless you give --bring-back. Try it with --dry-run first.
 
 A restore into a new cluster, or with --bring-back, undoes later revocations and renewals.
-It names the renewable tokens that fell due since the backup, and says which need a rotation.`,
+It names the renewable tokens that fell due since the backup, and says which need a rotation.
+To bring back single records and no token, use 'jeton export --from-backup' instead.`,
 		Args: cobra.ExactArgs(1),
 	}
 	cmd.Flags().StringVar(&r.passphraseFile, "passphrase-file", "", passphraseUsage)
@@ -65,6 +69,7 @@ It names the renewable tokens that fell due since the backup, and says which nee
 			}
 			return restoreTable(answer).Write(w)
 		})
+		suggestExport(p.Stderr, answer)
 		adviseAfterRestore(p.Stderr, answer)
 		nameLockedOut(p.Stderr, answer)
 		if err == nil && answer.CA == "rotation_failed" {
@@ -138,6 +143,17 @@ func restoreTable(r jetonclient.Restore) cli.Table {
 		t.Rows = append(t.Rows, []string{strings.ReplaceAll(l.Kind, "_", " "), what, fmt.Sprint(l.Total), names})
 	}
 	return t
+}
+
+// suggestExport names the safer way to a record that the restore leaves out, or that a dry run would bring back.
+func suggestExport(w io.Writer, r jetonclient.Restore) {
+	wanted := func(l jetonclient.RestoredRecords) bool {
+		exportable := l.Kind == fsm.KindRole || l.Kind == fsm.KindServiceAccount || resource.Find(l.Kind) != nil
+		return exportable && (l.What == fsm.StaysRevoked || l.What == fsm.StaysAsIs || r.DryRun && l.What != fsm.Dropped)
+	}
+	if !r.Foreign && slices.ContainsFunc(r.Records, wanted) {
+		fmt.Fprintln(w, "To bring back single records, such as a service, use 'jeton export --from-backup FILE' and 'jeton apply'. Unlike --bring-back, that revives no revoked token.")
+	}
 }
 
 // adviseAfterRestore prints what a person must do after a restore that brings records back.
