@@ -25,7 +25,7 @@ type AuditResult struct {
 	Complete *bool        `json:"complete,omitempty"` // nil from an older release
 	More     bool         `json:"more"`               // older events match too
 	Events   []AuditEvent `json:"events"`
-	// Notes are sentences about what only the access logs of guards have.
+	// Notes are sentences about where the history begins, and what only the access logs of guards have.
 	Notes []string `json:"notes,omitempty"`
 }
 

@@ -21,7 +21,7 @@ type AuditResult struct {
 	Records []audit.Record // the newest first
 	More    bool           // older events match too
 	Nodes   []AuditNode    // all members, by name
-	// Notes are sentences about what only the access logs of guards have.
+	// Notes are sentences about where the history begins, and what only the access logs of guards have.
 	Notes []string
 }
 
@@ -77,6 +77,9 @@ func (s *Service) SearchAudit(ctx context.Context, who Identity, q audit.Query) 
 	}
 	if q.RequestID != "" && len(result.Records) == 0 {
 		result.Notes = append(result.Notes, "a request that got a 503, or that a guard decided or aborted by itself, is only in the access log of its guard or gateway")
+	}
+	if history := auditsearch.History(s.state.Current(), merged.Begins); history != "" {
+		result.Notes = append(result.Notes, history)
 	}
 	return result, nil
 }

@@ -31,3 +31,20 @@ func TestASearchOfTheAuditLogNamesTheNodesThatItMisses(t *testing.T) {
 		t.Errorf("%+v, %v", result, err)
 	}
 }
+
+func TestASearchDoesNotGuessWhereAnOlderReleasesHistoryBegins(t *testing.T) {
+	here, second, third := threeNodes(t)
+	responds := func(body string) func(context.Context, []byte) ([]byte, error) {
+		return func(context.Context, []byte) ([]byte, error) { return []byte(body), nil }
+	}
+	second.Answers[topicAudit] = responds(`{"begins":"2026-02-01T00:00:00Z"}`)
+	for body, want := range map[string][]string{
+		`{"begins":"2026-01-01T00:00:00Z"}`:            {"the history in the searched logs begins at 2026-01-01T00:00:00Z"},
+		`{"gaps":[{"before":"2026-01-01T00:00:00Z"}]}`: nil,
+	} {
+		third.Answers[topicAudit] = responds(body)
+		if result, err := here.SearchAudit(t.Context(), elastic, audit.Query{}); err != nil || !slices.Equal(result.Notes, want) {
+			t.Errorf("%s: %q, %v", body, result.Notes, err)
+		}
+	}
+}

@@ -147,7 +147,7 @@ components:
         complete: {type: boolean, description: No node may lack events that match.}
         more: {type: boolean, description: Older events match too.}
         events: {type: array, items: {$ref: AuditEvent}}
-        notes: {$ref: Strings, description: Sentences about what only the access logs of guards have.}
+        notes: {$ref: Strings, description: Sentences about where the history begins and what only the access logs of guards have.}
     AuditNode:
       type: object
       required: [name, status]

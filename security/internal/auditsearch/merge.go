@@ -38,12 +38,35 @@ func Merge(state *fsm.State, q audit.Query, answers []peer.Answer) (merged audit
 		q.Since = merged.Records[n-1].Time // the result claims nothing about earlier events
 	}
 	// Before a node existed, it can have missed only what a node that is gone has received.
-	replaced := len(state.RemovedMembers()) > 0 || state.Cluster() != nil && len(state.Cluster().Lineage) > 0
+	replaced := hadOtherNodes(state)
 	for i, found := range all {
 		nodes[i].noteGaps(found.Gaps, q.Since, replaced)
+		if found.Begins.IsZero() && len(found.Gaps)+len(found.Records) > 0 {
+			merged.Begins = time.Time{} // an older release does not say how far back its log reaches
+		}
 	}
 	slices.SortFunc(nodes, func(a, b AuditNode) int { return strings.Compare(a.Name, b.Name) })
 	return merged, nodes
+}
+
+func hadOtherNodes(state *fsm.State) bool {
+	return len(state.RemovedMembers()) > 0 || state.Cluster() != nil && len(state.Cluster().Lineage) > 0
+}
+
+// History returns a sentence on where the searched history begins, or "" if nothing is known. The state does not
+// record when a node was removed, so the sentence cannot say until when that node's events are missing.
+func History(state *fsm.State, begins time.Time) string {
+	var facts []string
+	if !begins.IsZero() {
+		facts = append(facts, "begins at "+begins.UTC().Format(time.RFC3339))
+	}
+	if hadOtherNodes(state) {
+		facts = append(facts, "lacks what removed or replaced nodes recorded in their own files")
+	}
+	if facts == nil {
+		return ""
+	}
+	return "the history in the searched logs " + strings.Join(facts, ", and ")
 }
 
 // noteGaps makes the node's result partial if it may lack events after since.
@@ -95,7 +118,7 @@ func readAuditAnswer(a peer.Answer, q audit.Query, hasServices bool) (audit.Foun
 	case answer.Off:
 		return audit.Found{}, is(AuditOff, "has no audit log: start it with xpack.security.audit.enabled=true")
 	}
-	found := audit.Found{More: answer.More, Gaps: answer.Gaps}
+	found := audit.Found{More: answer.More, Gaps: answer.Gaps, Begins: answer.Begins}
 	if !hasServices {
 		found.Gaps = slices.DeleteFunc(slices.Clone(found.Gaps), func(g audit.Gap) bool { return g.Cause == audit.NoSummaries })
 	}

@@ -12,7 +12,8 @@ import (
 	"jeton/cmd/internal/cli/fleet"
 )
 
-const beforeRemoval = `The command first names the guards and proxies that would have no member's address
+const beforeRemoval = fleet.AuditAdvice + `
+The command first names the guards and proxies that would have no member's address
 left. In a terminal, it then asks for confirmation. A script gets only the warning.`
 
 const yesUsage = "do not ask before a removal that may leave guards or proxies without an address"

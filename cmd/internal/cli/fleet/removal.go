@@ -3,6 +3,7 @@ package fleet
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -11,8 +12,15 @@ import (
 	"jeton/cmd/internal/cli"
 )
 
+// AuditAdvice says what to save from a node that is removed.
+const AuditAdvice = `'jeton audit' does not search a removed node. If the node has an audit log, copy the
+files *_audit*.json from its path.logs (by default, logs in path.data) before you
+empty or discard its disk. The removal does not delete those files.
+`
+
 // ConfirmRemoval names the guards and proxies that would have no member's address left without the member that
 // has this name or id. It returns an error only if a terminal is asked and declines, so no team can block a removal.
+// AuditAdvice precedes the question.
 func ConfirmRemoval(ctx context.Context, p *cli.Program, c *cli.Client, name string, yes bool) error {
 	members, err := c.API.Members(ctx)
 	at := slices.IndexFunc(members.Nodes, func(m client.Member) bool { return m.Name == name || m.ID == name })
@@ -27,6 +35,7 @@ func ConfirmRemoval(ctx context.Context, p *cli.Program, c *cli.Client, name str
 		WarnUnchecked(p, c, err)
 		return nil
 	}
+	fmt.Fprint(p.Stderr, AuditAdvice)
 	leaving := members.Nodes[at]
 	stranded, unknown := strandedWithout(list.Instances, slices.Delete(members.Nodes, at, at+1))
 	if len(stranded) > 0 {
@@ -52,10 +61,11 @@ func ConfirmRemoval(ctx context.Context, p *cli.Program, c *cli.Client, name str
 	return p.Confirm("Remove "+cli.Visible(leaving.Name)+" anyway?", "try again once every guard and proxy has a remaining member's address, or skip the question with --yes")
 }
 
-// WarnUnchecked says why a removal goes ahead without a look at the fleet. It is silent if the removal will fail for
-// the same reason.
+// WarnUnchecked says why a removal goes ahead without a look at the fleet, and gives AuditAdvice. It is silent if
+// the removal will fail for the same reason.
 func WarnUnchecked(p *cli.Program, c *cli.Client, err error) {
 	if _, responded := errors.AsType[*client.Error](err); responded && !errors.Is(err, client.ErrUnauthenticated) {
+		fmt.Fprint(p.Stderr, AuditAdvice)
 		p.Notef("warning: the guards and proxies were not checked: %v", c.Explained(err))
 	}
 }
