@@ -49,6 +49,8 @@ The privilege manage_security changes accounts, tokens, services, users and role
 	cmd.Flags().StringSliceVar(&delegation.Names, "manage", nil, "`pattern` of the service accounts that holders of the role manage; may be repeated")
 	cmd.Flags().StringSliceVar(&delegation.Roles, "may-grant", nil, "`pattern` of the roles that they may give to those accounts; may be repeated")
 	cmd.Flags().StringVarP(&file, "file", "f", "", "`file` with the role as the API takes and 'jeton role show' prints it, - for stdin")
+	verb.Replaces(cmd, record.WholeList, "application", "manage", "may-grant")
+	verb.Replaces(cmd, "the whole role", "file")
 	w.Register(cmd, "if it exists already, replace the whole role")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if file != "" && len(applications) > 0 {
@@ -77,7 +79,11 @@ The privilege manage_security changes accounts, tokens, services, users and role
 		}
 		result, err := record.Put(ctx, p, c, jetonclient.RoleKind, args[0], w, func(current jetonclient.Fields) (json.Marshaler, error) {
 			if verb == record.Update && file == "" {
-				return updatedRole(current, role, delegation, cmd.Flags().Changed)
+				updated, err := updatedRole(current, role, delegation, cmd.Flags().Changed)
+				if err != nil {
+					return nil, err
+				}
+				return updated, w.ConfirmDrops(p, roleLists(current), roleLists(updated))
 			}
 			return settings, nil
 		})
@@ -107,7 +113,7 @@ func roleOfFlags(name string, applications []string, delegation account.Delegati
 }
 
 // updatedRole returns the current role with the parts whose flags are given. flagged is the role of those flags.
-func updatedRole(current jetonclient.Fields, flagged jetonclient.Role, d account.Delegation, given func(flag string) bool) (json.Marshaler, error) {
+func updatedRole(current jetonclient.Fields, flagged jetonclient.Role, d account.Delegation, given func(flag string) bool) (jetonclient.Fields, error) {
 	role := maps.Clone(current)
 	if given("application") {
 		role["applications"], _ = json.Marshal(flagged.Applications) // they have only strings
@@ -130,6 +136,22 @@ func updatedRole(current jetonclient.Fields, flagged jetonclient.Role, d account
 	maps.Copy(global, d.Global())
 	role["global"], _ = json.Marshal(global)
 	return role, nil
+}
+
+// roleLists returns the lists of a role that flags replace.
+func roleLists(role jetonclient.Fields) record.Lists {
+	var global account.Global
+	var applications []jetonclient.ApplicationPrivileges
+	_ = json.Unmarshal(role["global"], &global) // a role may lack either field
+	_ = json.Unmarshal(role["applications"], &applications)
+	var privileges []string
+	for _, a := range applications {
+		for _, privilege := range a.Privileges {
+			privileges = append(privileges, a.Application+":"+privilege)
+		}
+	}
+	d, _ := account.Descriptor{Global: global}.Delegation()
+	return record.Lists{"applications": privileges, "the managed accounts": d.Names, "the grantable roles": d.Roles}
 }
 
 var errNoAccounts = cli.UsageErrorf("name the accounts that the role manages, as in --manage 'shop/*'")

@@ -104,6 +104,7 @@ func userWriteCommand(p *cli.Program, f *cli.ClientFlags, verb record.Verb) *cob
 		cmd.Short, cmd.Long = "Change the roles of a local user", `Change the roles of a local user. --role replaces all of them, and --role '' removes them.
 SSO users get their roles from 'jeton role-mapping'.`
 	}
+	verb.Replaces(cmd, record.WholeList, "role")
 	w.Register(cmd, "if the user exists already, change their roles as 'jeton user update' does")
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		if w.Replace && file != "" {
@@ -122,6 +123,15 @@ SSO users get their roles from 'jeton role-mapping'.`
 		roles, err := p.Roles(ctx, c, *roleValues, u.Roles)
 		if err != nil {
 			return err
+		}
+		if verb == record.Update {
+			if err := w.ConfirmDrops(p, record.Lists{"roles": u.Roles}, record.Lists{"roles": roles}); err != nil {
+				return err
+			}
+			// Somebody may have disabled the user while this command waited for the answer.
+			if u, err = getUser(ctx, c, args[0]); err != nil {
+				return err
+			}
 		}
 		var password string // none: it stays
 		u.Username = args[0]

@@ -33,7 +33,7 @@ type creation struct {
 // write returns the command create or update, with a flag for each field. In a record that exists, it changes
 // only the fields whose flags are given.
 func (g *group) write(verb Verb, special creation) *cobra.Command {
-	w := &Writing{Verb: verb}
+	w := &Writing{Verb: verb, yes: &g.yes}
 	var flags fieldFlags
 	var given resource.Body
 	cmd := g.changing(string(verb), "Create "+g.kind.WithArticle(), func(ctx context.Context, c *cli.Client, name string) (string, error) {
@@ -50,6 +50,9 @@ func (g *group) write(verb Verb, special creation) *cobra.Command {
 				return nil, err
 			}
 			settings := changed(g.kind, stored, resolved)
+			if err := w.ConfirmDrops(g.p, listsOf(g.kind, resource.Body(current), stored), listsOf(g.kind, stored, stored)); err != nil {
+				return nil, err
+			}
 			if special.rehearse != nil && special.rehearse(resource.Body(current), given) {
 				err = g.confirmChange(ctx, c, name, settings)
 			}
@@ -67,6 +70,14 @@ func (g *group) write(verb Verb, special creation) *cobra.Command {
 		return result, err
 	})
 	flags = addFieldFlags(cmd.Flags(), g.kind, special.withoutFlag)
+	for _, f := range flags.fields {
+		switch {
+		case isList(f):
+			verb.Replaces(cmd, WholeList, f.FlagName())
+		case f.Type == resource.KeySet, f.Type == resource.Certificates, f.Type == resource.Object:
+			verb.Replaces(cmd, "the previous content", f.FlagName())
+		}
+	}
 	if cmd.Long = special.createHelp; verb == Update {
 		cmd.Short = "Change " + g.kind.WithArticle()
 		cmd.Long = strings.TrimSpace(cmd.Short + ". The command changes only the settings whose flags you give.\n" + special.updateHelp)

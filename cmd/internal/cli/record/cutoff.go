@@ -15,6 +15,10 @@ import (
 
 // asking adds --yes to a command that calls confirmChange.
 func (g *group) asking(cmd *cobra.Command) *cobra.Command {
+	if yes := cmd.Flags().Lookup("yes"); yes != nil { // update has the flag already
+		yes.Usage += ", or cutting off a recent caller"
+		return cmd
+	}
 	cmd.Flags().BoolVarP(&g.yes, "yes", "y", false, "do not ask before cutting off a recent caller")
 	return cmd
 }

@@ -44,7 +44,7 @@ func roleMappingWriteCommand(g *group, verb Verb) *cobra.Command {
 A person needs one of the groups or one of the names, and every claim. In a value, * stands for
 any text, and /.../ is a regular expression. A nested claim begins with a dot, as in
 --claim .realm_access.roles=admin. Anything else, such as an exception, needs --rules-file.`,
-		updateHelp: "--group, --username and --claim together replace all of its rules.",
+		updateHelp: "--group, --username and --claim together replace all of its rules. --role replaces all of its roles.",
 		complete:   func(given resource.Body, replace bool) error { return addRules(who, given, replace) },
 		after: func(ctx context.Context, c *cli.Client, _ string, given, _ resource.Body) {
 			g.p.WarnMissingRoles(ctx, c, resource.Value[[]string](given, "roles"))
@@ -55,6 +55,7 @@ any text, and /.../ is a regular expression. A nested claim begins with a dot, a
 	cmd.Flags().StringArrayVar(&who.Claims, "claim", nil, "require a claim, as `NAME=VALUE`; repeat it for other claims, or for other values of one")
 	for _, flag := range []string{"group", "username", "claim"} {
 		cmd.MarkFlagsMutuallyExclusive(flag, "rules-file")
+		verb.Replaces(cmd, "all groups, names and claims", flag)
 	}
 	return cmd
 }

@@ -68,7 +68,7 @@ func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
 
     jeton service create shop/orders --service-url https://orders.example --rule 'web: accounts=shop/web'
     jeton service create shop/orders --upstream http://127.0.0.1:8080 --observe`,
-		updateHelp: `--rule replaces only the rule with the same name.
+		updateHelp: `--rule adds a rule, or replaces the rule with the same name. --public replaces all public paths.
 
     jeton service update shop/orders --rule 'reports: accounts=billing/* methods=GET paths=/orders'
     jeton service update shop/orders --rule 'oncall: people=shop-oncall'
@@ -86,7 +86,7 @@ func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
 	cli.KeepSpelling(cmd.Flags(), "url", "service-url")
 	g.flags.RegisterNodeURL(cmd.Flags())
 	cmd.Flags().BoolVar(&observe, "observe", false, "short for --mode observe; the service is then not protected")
-	cmd.Flags().Var(added, "rule", "add or replace a rule; the keys are accounts, roles, people, methods and paths; repeat it for each rule")
+	cmd.Flags().Var(added, "rule", "add a rule, or replace the rule with the same name; the keys are accounts, roles, people, methods and paths; repeat it for each rule")
 	cmd.Flags().StringArrayVar(&removed, "remove-rule", nil, "remove the rule with this `name`; repeat it for each rule")
 	cmd.MarkFlagsMutuallyExclusive("observe", "mode")
 	run := cmd.RunE

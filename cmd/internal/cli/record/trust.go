@@ -24,7 +24,7 @@ text, and a name that begins with / is a JSON pointer to a nested claim.
     jeton trust create apps/shop/pods --issuer cluster --claim sub=system:serviceaccount:shop:web
 
 A trust that would admit other people's workloads is refused.`,
-		updateHelp: "--claim replaces all of its claims. The access tokens that were obtained through it are revoked.",
+		updateHelp: "--claim replaces all of its claims, and --role all of its roles.\nThe access tokens that were obtained through it are revoked.",
 		after: func(ctx context.Context, c *cli.Client, name string, given, _ resource.Body) {
 			warnForeignRoles(ctx, g.p, c, g.kind.Owner(g.kind.Split(name)), resource.Value[[]string](given, "roles"))
 		},

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -23,15 +24,19 @@ const (
 // Writing is what one such command may do.
 type Writing struct {
 	Verb    Verb
-	Replace bool // of create: it may change what exists
+	Replace bool  // of create: it may change what exists
+	yes     *bool // of update: see ConfirmDrops
 }
 
-// Register gives create the flag --replace. It makes update refuse a command line that changes nothing.
+// Register gives create the flag --replace, and update the flag --yes. It makes update refuse a command line
+// that changes nothing.
 func (w *Writing) Register(cmd *cobra.Command, replaceUsage string) {
 	if w.Verb == Create {
 		cmd.Flags().BoolVar(&w.Replace, "replace", false, replaceUsage)
 		return
 	}
+	w.yes = cmp.Or(w.yes, new(bool))
+	cmd.Flags().BoolVarP(w.yes, "yes", "y", false, "do not ask before dropping values from a list")
 	cmd.Args = cobra.MatchAll(cmd.Args, func(cmd *cobra.Command, _ []string) error {
 		given := false
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {

@@ -52,8 +52,9 @@ one machine makes the secret itself.`,
 	cmd.Flags().Var(&expires, "expires", "`duration` until the token expires, such as 12h or 90d, or a date (default never, or the cluster's service_token.max_lifetime)")
 	renewable := cmd.Flags().Bool("renewable", false, "let the token replace itself with 'jeton token renew'; it must expire")
 	roles := cli.RoleFlag(cmd.Flags(), "token")
+	yes := cmd.Flags().BoolP("yes", "y", false, "do not ask before --output-file overwrites another account's token")
 	enroll, output := registerEnroll(cmd.Flags()), tokenOutputFlags(cmd.Flags())
-	cmd.RunE = p.WithClient(f, output.reserving(func(ctx context.Context, c *cli.Client, args []string) (err error) {
+	cmd.RunE = p.WithClient(f, output.reserving(p, yes, func(ctx context.Context, c *cli.Client, args []string) (err error) {
 		o := jetonclient.TokenOptions{Renewable: *renewable}
 		if o.Lifetime, err = lifetime(expires); err != nil {
 			return err
@@ -134,9 +135,9 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 	cmd.Flags().Var(&grace, "grace", "`duration` for which the previous secret still works, such as 1h; 0 revokes it at once (default 24h)")
 	cmd.Flags().Var(&expires, "expires", "extend the token: `duration` from now until the new secret expires, such as 90d, or a date")
 	renewable := cmd.Flags().Bool("renewable", false, "let the new secret replace itself with 'jeton token renew'; --renewable=false ends that")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before revoking a previous secret that is in use")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before revoking a previous secret that is in use, or overwriting another account's token")
 	enroll, output := registerEnroll(cmd.Flags()), tokenOutputFlags(cmd.Flags())
-	cmd.RunE = p.WithClient(f, output.reserving(func(ctx context.Context, c *cli.Client, args []string) (err error) {
+	cmd.RunE = p.WithClient(f, output.reserving(p, &yes, func(ctx context.Context, c *cli.Client, args []string) (err error) {
 		o := jetonclient.RotateOptions{Grace: grace.Duration()}
 		if cmd.Flags().Changed("renewable") {
 			o.Renewable = renewable

@@ -3,8 +3,10 @@ package tokens
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -12,6 +14,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
+	"jeton/security/token"
 )
 
 // tokenOutput is how and where a command shows a new value of a token.
@@ -28,8 +31,9 @@ func tokenOutputFlags(flags *pflag.FlagSet) *tokenOutput {
 	return o
 }
 
-// reserving makes sure that the file can be written before run changes anything.
-func (o *tokenOutput) reserving(run func(context.Context, *cli.Client, []string) error) func(context.Context, *cli.Client, []string) error {
+// reserving makes sure that the file can be written before run changes anything. The first argument of the
+// command is the account.
+func (o *tokenOutput) reserving(p *cli.Program, yes *bool, run func(context.Context, *cli.Client, []string) error) func(context.Context, *cli.Client, []string) error {
 	return func(ctx context.Context, c *cli.Client, args []string) (err error) {
 		switch {
 		case o.path == "" && o.flags.Changed("output-file"): // an unset variable must not put the value into a log
@@ -37,12 +41,35 @@ func (o *tokenOutput) reserving(run func(context.Context, *cli.Client, []string)
 		case o.path == "" || o.path == "-":
 			return run(ctx, c, args)
 		}
+		if held, ok := tokenInFile(o.path); ok && held.Account() != args[0] {
+			warning := fmt.Sprintf("%s has the token %s of another account; this command overwrites that token's secret, and does not revoke it", o.path, held.QualifiedName())
+			if err := p.ConfirmLoss(warning, "name a different --output-file", *yes); err != nil {
+				return err
+			}
+		}
 		if o.file, err = localfile.Reserve(o.path); err != nil {
 			return fmt.Errorf("cannot write %s, and nothing was changed: %w", o.path, err)
 		}
 		defer o.file.Release()
 		return run(ctx, c, args)
 	}
+}
+
+// tokenInFile returns the token or the enrollment string in a file, in either format of printToken.
+func tokenInFile(path string) (token.Bearer, bool) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // reading a pipe would block
+		return token.Bearer{}, false
+	}
+	data, _ := localfile.ReadUpTo(path, cli.MaxSecretFile) // an unreadable file names no account
+	text, _ := localfile.Token(data)
+	var issued issuedToken
+	if json.Unmarshal(data, &issued) == nil {
+		text = issued.Token.Value
+	}
+	if enrollment, err := token.ParseEnrollment(text); err == nil {
+		return enrollment.Bearer, true
+	}
+	return token.ParseBearer(text)
 }
 
 // issuedToken is the output of -o json, in the form of the API's response.
