@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/cli/fleet"
 	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
@@ -62,7 +63,7 @@ func TestEnrolledMachinesOutliveAllNodes(t *testing.T) {
 			urls = append(urls, s.addNode().URL())
 			keepCalling(call, 150*time.Second)
 			s.machine("").run("jeton token renew --identity "+timer, "stored the nodes' changed addresses")
-			if said := s.leave(old).stderr; said != "" {
+			if said := s.leave(old).stderr; said != fleet.AuditAdvice {
 				s.Errorf("a removal that harms nobody says:\n%s", said)
 			}
 		}
