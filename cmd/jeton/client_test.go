@@ -142,7 +142,7 @@ func TestAServersReasonIsShownWithItsStatus(t *testing.T) {
 		`404 {"error":"plain text","status":404}`:                                                        "jeton: plain text (HTTP 404)\n",
 		`502 <html>\x1b[31m</html>`:                                                                      "jeton: the server refused the request (HTTP 502)\n",
 		"403 {\"error\":{\"reason\":\"a\\u001b[31mb\"}}":                                                 "jeton: a?[31mb (HTTP 403)\n",
-		"400 Client sent an HTTP request to an HTTPS server.\n":                                          "jeton: the server speaks TLS: use https:// in --url (HTTP 400)\n",
+		"400 Client sent an HTTP request to an HTTPS server.\n":                                          "jeton: the server speaks TLS: use https:// in JETON_URL (HTTP 400)\n",
 		"200 <html>": "is not the expected JSON: is it a Jeton node?",
 		"200 {" + strings.Repeat(" ", maxAnswer) + "}": "is larger than 16777216 bytes",
 	}
@@ -156,7 +156,7 @@ func TestMissingCredentialsAreExplained(t *testing.T) {
 	a := newAPI(t, map[string]string{"GET /_jeton/nodes": `401 {"error":{"reason":"missing authentication credentials"}}`})
 	o := jeton(t, nil, "", "node", "list", "--url", a.URL)
 	o.expect(t, exitFailed, "", "missing authentication credentials (HTTP 401); give --user with --password-file, or --token-file, or set JETON_USER")
-	a.run(t, "node", "list").expect(t, exitFailed, "", "(HTTP 401); check the credentials for "+a.URL+" in your flags, or in JETON_USER")
+	a.run(t, "node", "list").expect(t, exitFailed, "", "(HTTP 401); check the credentials for "+a.URL+": the password in JETON_PASSWORD")
 }
 
 func TestCredentialsDoNotFollowARedirect(t *testing.T) {

@@ -309,7 +309,7 @@ func TestAGuardThatIsRefusedSaysWhatToDoAndExits(t *testing.T) {
 		}{
 			"only a password":          {[]string{"shop/orders"}, exitUsage, "never with a user's password; " + advice},
 			"an administrator's token": {[]string{"shop/orders", "--token", administrator}, exitFailed, "check the service's name, or else " + advice},
-			"another account":          {[]string{"shop/orders", "--token", s.web}, exitFailed, "[shop/web], because a guard must log in as the service account [shop/orders]"},
+			"another account":          {[]string{"shop/orders", "--token", s.web}, exitFailed, "shop/web may not do this, because a guard must log in as the service account [shop/orders]"},
 			"its own address":          {[]string{"shop/stock", "--listen", "8000", "--upstream", "http://127.0.0.1:8000"}, exitUsage, "the guard's own address"},
 			"a wrong token":            {[]string{"shop/orders", "--token", "wrong"}, exitFailed, "does not accept the guard's credential"},
 			"no service":               {[]string{"shop/web", "--token", s.web}, exitFailed, "the service shop/web does not exist"},

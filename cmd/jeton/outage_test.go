@@ -22,7 +22,7 @@ func TestCommandsNameTheServiceOfAGuardThatHasVanished(t *testing.T) {
 
 		w.loseGuard()
 
-		const warning = "warning: a guard of shop/catalog is unreachable, and may admit it until "
+		const warning = "warning: a guard of shop/catalog is unreachable, and may still allow the revoked access until "
 		w.prints(w.do("token revoke shop/web t"), 0, warning)
 		w.prints(w.do("token revoke shop/web t"), 1, warning)
 		w.prints(w.do("status"), 0, "about the guard of shop/catalog", "jeton fleet forget")

@@ -18,7 +18,7 @@ import (
 const (
 	catalogFile    = "services:\n  shop/catalog: {outage: 1h, allow: {web: {accounts: [shop/web, mall/*]}}}\n"
 	narrowedFile   = "services:\n  shop/catalog: {outage: 1h, allow: {web: {accounts: [shop/web, mall/*], methods: [GET]}}}\n"
-	catalogWarning = "guard of shop/catalog is unreachable, and may admit it until "
+	catalogWarning = "guard of shop/catalog is unreachable, and may still allow the revoked access until "
 )
 
 // newCatalog returns the owner of a node with catalogFile.

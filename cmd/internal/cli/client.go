@@ -17,6 +17,9 @@ import (
 const (
 	ClientTimeout = time.Minute     // above the server's own request.timeout
 	streamTimeout = 6 * time.Minute // of a list, a download or an upload; a node stops them earlier
+
+	// responsePatience is how long a command waits before it tells a terminal. It exceeds a poll of `jeton health`.
+	responsePatience = 12 * time.Second
 )
 
 // Client is how a command reaches a cluster. Package jeton/client sends the requests and fails
@@ -31,8 +34,9 @@ type Client struct {
 	flags         string        // by which the user chose the cluster and the credentials
 	warnings      *nodeWarnings // nil: they are not printed
 
-	enrolled bool   // see ClientFlags.Enrolled
-	urlFile  string // has the nodes' addresses; "" if a flag or a variable has them
+	enrolled   bool   // see ClientFlags.Enrolled
+	urlFile    string // has the nodes' addresses; "" if a flag or a variable has them
+	URLFromEnv bool   // JETON_URL has the nodes' addresses
 
 	emptyCredential string // a credential's flag or variable that was given without a value
 	cas             []byte // the content of the CA file, which may be a pipe; nil for the system's CAs
@@ -74,16 +78,20 @@ func Streaming(ctx context.Context) context.Context {
 }
 
 // RoundTrip sends a request to one node, for c.API.
-func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
+func (c *Client) RoundTrip(req *http.Request) (response *http.Response, err error) {
 	req = req.Clone(req.Context())
 	if c.Authorization != "" {
 		req.Header.Set("Authorization", c.Authorization)
 	}
-	h := *c.HTTP
-	if req.Context().Value(streamingKey{}) != nil {
-		h.Timeout = streamTimeout
+	if c.warnings != nil && IsTerminal(c.warnings.p.Stderr) {
+		notice := time.AfterFunc(responsePatience, func() { c.warnings.print("still waiting for a response from " + req.URL.Host) })
+		defer notice.Stop()
 	}
-	response, err := h.Do(req)
+	if req.Context().Value(streamingKey{}) != nil {
+		response, err = doStreaming(*c.HTTP, req)
+	} else {
+		response, err = c.HTTP.Do(req)
+	}
 	if err == nil && c.warnings != nil {
 		c.warnings.print(response.Header.Get("X-Jeton-Warning"))
 	}

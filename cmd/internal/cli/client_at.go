@@ -16,10 +16,23 @@ func (p *Program) ClientAt(addresses []string, cas []byte) (*Client, error) {
 	return Client{HTTP: p.httpClientFor(cas), Unattended: true}.to(nodes...)
 }
 
-// CheckAddresses returns an error unless each address could be that of a node.
-func CheckAddresses(addresses []string) error {
-	_, err := parseURLs(addresses)
-	return err
+// AddressCorrection says how to correct the form of a node's address, or returns "" if the form is right. It does
+// not repeat the address, which may contain a password.
+func AddressCorrection(address string) string {
+	u, err := url.Parse(address)
+	switch {
+	case address == "":
+		return "remove the extra comma"
+	case strings.Trim(address, "\"'`“”‘’") != address:
+		return "remove the quotes"
+	case strings.Contains(address, "@"): // a slash in the password would make the rest a path
+		return "it must not contain a password: use --user and --password-file"
+	case !strings.Contains(address, "://"), err == nil && u.Scheme != "http" && u.Scheme != "https":
+		return "begin it with http:// or https://"
+	case err != nil || u.Host == "" || u.RawQuery != "" || u.Fragment != "":
+		return "give only a host and a numeric port, and put commas between addresses"
+	}
+	return ""
 }
 
 // IsLoopback reports whether the host of a URL names this machine.

@@ -1,11 +1,13 @@
 package cli
 
 import (
-	"cmp"
 	"context"
+	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/url"
@@ -31,6 +33,7 @@ type Place struct {
 	remembered bool   // see Client.remembered
 	enrolled   bool   // see ClientFlags.Enrolled
 	urlFile    string // see Client.urlFile
+	urlFromEnv bool   // see Client.URLFromEnv
 }
 
 func (at Place) String() string {
@@ -44,9 +47,46 @@ func (at Place) String() string {
 	return node
 }
 
+// source names the file, variable or flag in which the user corrects the address.
+func (at Place) source() string {
+	switch {
+	case at.urlFile != "":
+		return at.urlFile
+	case at.urlFromEnv:
+		return "JETON_URL"
+	}
+	return "--url"
+}
+
+func (at Place) portAdvice() string {
+	return "give the node's HTTP port, by default 9200, in " + at.source()
+}
+
+// addressAdvice is for an address that does not lead to a node's API.
+func (at Place) addressAdvice() string {
+	switch {
+	case at.node.Port() == "":
+		return "the address has no port, so unless it is a load balancer's, " + at.portAdvice()
+	case at.node.Path != "":
+		return fmt.Sprintf("remove the path %s from %s, unless a reverse proxy needs it", at.node.EscapedPath(), at.source())
+	}
+	return "check the host and the port in " + at.source()
+}
+
+// ClusterPortHint returns what to append to an error if the cluster port could cause it. That port answers HTTPS
+// with a TLS alert. It hangs up on plain HTTP, but so does a node that crashes.
+func (at Place) ClusterPortHint(err error) string {
+	network, ok := errors.AsType[*net.OpError](err)
+	alerted, hungUp := ok && network.Op == "remote error", errors.Is(err, io.EOF) || errors.Is(err, errno.ECONNRESET)
+	if alerted || hungUp && at.node.Scheme == "http" {
+		return "; if this is the cluster port, which only nodes use, " + at.portAdvice()
+	}
+	return ""
+}
+
 // Where returns the node that an error of c.API is about. For nil, it is the one that responded last.
 func (c *Client) Where(err error) Place {
-	at := Place{node: c.Base(), unattended: c.Unattended, remembered: c.remembered, enrolled: c.enrolled, urlFile: c.urlFile}
+	at := Place{node: c.Base(), unattended: c.Unattended, remembered: c.remembered, enrolled: c.enrolled, urlFile: c.urlFile, urlFromEnv: c.URLFromEnv}
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		if i := slices.IndexFunc(c.Nodes, func(u *url.URL) bool { return u.String() == failed.URL }); i >= 0 {
 			at.node = c.Nodes[i]
@@ -88,7 +128,7 @@ func (c *Client) Explained(err error) error {
 	case !unreachable: // report adds the prefix to every error
 		return &explainedError{strings.TrimPrefix(err.Error(), "jeton: "), err}
 	case errors.Is(err, jetonclient.ErrOutcomeUnknown):
-		return &explainedError{fmt.Sprintf("the request was sent to %s, but no response arrived (%v); %s", at, failed.Err, outcomeUnknown), err}
+		return &explainedError{fmt.Sprintf("the request was sent to %s, but no response arrived (%v); %s", at, failed.Err, outcomeUnknown) + at.ClusterPortHint(err), err}
 	case len(failures) > 1:
 		return fmt.Errorf("none of the %d nodes can answer; the last one: %w", len(failures), at.explain(failed))
 	}
@@ -115,9 +155,11 @@ func (e *explainedError) Unwrap() error { return e.cause }
 
 // refusal is the error for a response, which may come from a proxy.
 func (at Place) refusal(e *jetonclient.Error) error {
-	reason, location := Visible(e.Reason), e.Response.Header.Get("Location")
+	reason, location := Denial(Visible(e.Reason)), e.Response.Header.Get("Location")
 	invalid, isInvalid := strings.CutPrefix(reason, "Validation Failed: 1: ")
 	switch advice := at.tooOld(e); {
+	case advice != "" && at.node.Path != "":
+		reason = fmt.Sprintf("%s does not know this request: %s; %s", at, at.addressAdvice(), UpgradeAdvice)
 	case advice != "":
 		reason = advice
 	case e.Type == "response_too_large":
@@ -125,13 +167,15 @@ func (at Place) refusal(e *jetonclient.Error) error {
 	case e.Status/100 == 2 && e.Response.Header.Get("X-Elastic-Product") != "": // an old node can take a new route for another
 		return fmt.Errorf("the response of %s %w (%s)", at, ErrNotExpected, UpgradeAdvice)
 	case e.Status/100 == 2:
-		return fmt.Errorf("the response of %s %w", at, ErrNotExpected)
+		return fmt.Errorf("the response of %s %w (%s)", at, ErrNotExpected, at.addressAdvice())
 	case isInvalid:
 		reason = ListFaults(splitFaults(invalid))
 	case e.Status/100 == 3 && location != "":
 		reason = fmt.Sprintf("the server redirects to %q, which this command does not follow: give the right address with --url", location)
 	case e.Status == http.StatusBadRequest && strings.Contains(string(e.Body), "HTTP request to an HTTPS server"):
-		reason = "the server speaks TLS: use https:// in " + cmp.Or(at.urlFile, "--url")
+		reason = "the server speaks TLS: use https:// in " + at.source()
+	case len(e.Body) > 0 && !json.Valid(e.Body) && (e.Status <= http.StatusMethodNotAllowed || e.Status == http.StatusNotImplemented):
+		reason = fmt.Sprintf("%s does not respond like a Jeton node: %s", at, at.addressAdvice())
 	}
 	if e.Response.Header.Get("X-Elastic-Product") == "" {
 		if at.proxy != "" {
@@ -143,6 +187,8 @@ func (at Place) refusal(e *jetonclient.Error) error {
 	}
 	return &explainedError{fmt.Sprintf("%s (HTTP %d)", reason, e.Status), e}
 }
+
+const caAdvice = "give the cluster's CA, path.data/ca.crt of any node, with --cacert or JETON_CACERT"
 
 // UntrustedError means that no trusted CA signed the certificate of the server.
 type UntrustedError struct{ at Place }
@@ -156,14 +202,14 @@ func (e *UntrustedError) Error() string {
 		return fmt.Sprintf("the certificate of %s is signed by an unknown authority, perhaps because the CA was replaced since you signed in: "+
 			"get the current CA certificate from an administrator, and run: jeton login --cacert FILE", e.at)
 	}
-	return fmt.Sprintf("the certificate of %s is signed by an unknown authority: give the cluster's CA, path.data/ca.crt of any node, with --cacert or JETON_CACERT", e.at)
+	return fmt.Sprintf("the certificate of %s is signed by an unknown authority: %s", e.at, caAdvice)
 }
 
 // NoCAError means that the file with the trusted CAs does not exist.
 type NoCAError struct{ Path string }
 
 func (e *NoCAError) Error() string {
-	return fmt.Sprintf("the CA file %s does not exist: give the cluster's CA, path.data/ca.crt of any node, with --cacert or JETON_CACERT", e.Path)
+	return fmt.Sprintf("the CA file %s does not exist: %s", e.Path, caAdvice)
 }
 
 // explain turns a failure to reach a node into a message that says what to do.
@@ -178,6 +224,8 @@ func (at Place) explain(err *url.Error) error {
 		return fmt.Errorf("cannot reach %s: %w; check this machine's DNS name servers", at, err.Err)
 	case errors.Is(err, errno.ECONNREFUSED) && at.remembered:
 		return fmt.Errorf("cannot reach %s: connection refused; if the cluster has moved, sign in at its new address with --url", at)
+	case errors.Is(err, errno.ECONNREFUSED) && at.node.Port() == "":
+		return fmt.Errorf("cannot reach %s: connection refused; %s", at, at.addressAdvice())
 	case errors.Is(err, errno.ECONNREFUSED) && at.urlFile != "":
 		return fmt.Errorf("cannot reach %s: connection refused; the node is down, or has been replaced: if all nodes were, add a present node's address to that file", at)
 	case errors.Is(err, errno.ECONNREFUSED) && at.unattended:
@@ -185,15 +233,21 @@ func (at Place) explain(err *url.Error) error {
 	case errors.Is(err, errno.ECONNREFUSED):
 		return fmt.Errorf("cannot reach %s: connection refused; start a node with 'jeton start' or 'jeton dev', or give another address with --url or JETON_URL, as in 'jeton login --url URL'", at)
 	case errors.Is(err, errno.ECONNRESET) && !at.unattended:
-		return fmt.Errorf("cannot reach %s: connection reset; the node may be overloaded, so repeat the command, or give all nodes with --url", at)
+		return fmt.Errorf("cannot reach %s: connection reset; the node may be overloaded, so repeat the command, or give all nodes with --url%s", at, at.ClusterPortHint(err))
+	case at.ClusterPortHint(err) != "":
+		return fmt.Errorf("cannot reach %s: it closed the connection (%w)%s", at, err.Err, at.ClusterPortHint(err))
 	case errors.As(err, &unknownAuthority):
 		return &UntrustedError{at}
 	case errors.As(err, &wrongName):
-		return fmt.Errorf("the certificate of %s is for another address: %w", at, wrongName)
+		return fmt.Errorf("the certificate of %s is for another address: %w; in %s, use an address that the certificate lists", at, wrongName, at.source())
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return fmt.Errorf("%s speaks plain HTTP: use http:// in %s", at, cmp.Or(at.urlFile, "--url"))
+		return fmt.Errorf("%s speaks plain HTTP: use http:// in %s", at, at.source())
+	case errors.As(err, new(tls.RecordHeaderError)):
+		return fmt.Errorf("%s does not speak TLS: use http:// in %s, or check the port", at, at.source())
 	case errors.Is(err, context.DeadlineExceeded) || err.Timeout():
-		return fmt.Errorf("%s did not answer in time", at)
+		return fmt.Errorf("%s did not answer in time; %s", at, silenceAdvice)
+	case network != nil && network.Op == "dial":
+		return fmt.Errorf("cannot reach %s: %w; %s", at, err.Err, at.addressAdvice())
 	}
 	return fmt.Errorf("cannot reach %s: %w", at, err.Err)
 }

@@ -142,6 +142,10 @@ func (p *Program) Addresses(f ClientFlags) (all []string) {
 	return all
 }
 
+func (p *Program) urlFromEnv(urlFlag string) bool {
+	return urlFlag == "" && p.Getenv("JETON_URL") != ""
+}
+
 // AnonymousClient is like NewClient, but ignores all credentials.
 func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 	nodes, err := p.nodes(f)
@@ -152,7 +156,7 @@ func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Client{HTTP: p.httpClientFor(cas), cas: cas, remembered: f.rememberedURL != "", flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
+	return Client{HTTP: p.httpClientFor(cas), cas: cas, remembered: f.rememberedURL != "", URLFromEnv: p.urlFromEnv(f.url), flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
 }
 
 func (p *Program) caFile(f ClientFlags) string {
@@ -208,18 +212,15 @@ func (p *Program) WithWaitingClient(f *ClientFlags, run func(ctx context.Context
 				"to sign in again, or to see why you cannot, run: %s", c.Base(), c.Command("jeton login", "")), err}
 		}
 		p.warnRefusedPassword(c.Authorization)
-		return fmt.Errorf("%w; check the credentials for %s in your flags, or in JETON_USER, JETON_PASSWORD and JETON_TOKEN", err, c.Base())
+		return fmt.Errorf("%w; check the credentials for %s: %s", err, c.Base(), p.refusedCredential(*f))
 	}
 }
 
 func parseURL(text string) (*url.URL, error) {
-	u, err := url.Parse(text)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.RawQuery != "" || u.Fragment != "" {
-		return nil, UsageErrorf("the node's address, from --url or JETON_URL, must have the form http://host:port or https://host:port")
+	if correction := AddressCorrection(text); correction != "" {
+		return nil, UsageErrorf("the node's address, from --url or JETON_URL, must have the form http://host:port or https://host:port; %s", correction)
 	}
-	if strings.Contains(text, "@") { // a slash in the password would make the rest a path
-		return nil, UsageErrorf("the node's address must not contain a password: use --user and --password-file")
-	}
+	u, _ := url.Parse(text) // AddressCorrection has parsed it
 	u.Path, u.RawPath = strings.TrimRight(u.Path, "/"), ""
 	return u, nil
 }
@@ -246,7 +247,7 @@ func readCAs(caCert string) ([]byte, error) {
 		return nil, fmt.Errorf("the CA of --cacert or JETON_CACERT: %w", err)
 	}
 	if !x509.NewCertPool().AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("%s contains no PEM certificate", caCert)
+		return nil, fmt.Errorf("%s contains no PEM certificate: "+caAdvice, caCert)
 	}
 	return pem, nil
 }
@@ -311,7 +312,7 @@ func (p *Program) authorization(f ClientFlags) (string, error) {
 	}
 	switch {
 	case byToken && byUser:
-		return "", UsageErrorf("JETON_TOKEN and JETON_USER with JETON_PASSWORD exclude each other")
+		return "", UsageErrorf("JETON_TOKEN and JETON_USER with JETON_PASSWORD exclude each other: unset JETON_TOKEN, or the other two")
 	case byToken:
 		return p.bearer(p.Getenv("JETON_TOKEN"), "")
 	case byUser:
@@ -339,9 +340,9 @@ func (p *Program) bearer(token, file string) (string, error) {
 // CheckToken refuses what cannot be sent as a token.
 func CheckToken(token string) error {
 	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return UsageErrorf("the token must be one line of base64")
+		return UsageErrorf("the token must be one line of base64: remove anything around it, such as the word Bearer")
 	}
-	return nil
+	return CheckNotEnrollment(token)
 }
 
 func (p *Program) basic(user, file string) (string, error) {

@@ -108,7 +108,7 @@ func (s *pendingServices) warn(p *Program) {
 		if !pending.NodesConfirmed {
 			who = "a node or " + who
 		}
-		p.Notef("warning: %s is unreachable, and may admit it until %s", who, clockTime(pending.Until))
+		p.Notef("warning: %s is unreachable, and may still allow the revoked access until %s", who, clockTime(pending.Until))
 	}
 }
 

@@ -182,7 +182,7 @@ func (p *Program) report(cmd *cobra.Command, err error) int {
 		fmt.Fprintf(p.Stderr, "jeton: %s\nusage: %s\nRun '%s --help' for more.\n", p.errorText(cmd, p.usageText(cmd, err)), cmd.UseLine(), cmd.CommandPath())
 		return ExitUsage
 	default:
-		fmt.Fprintf(p.Stderr, "jeton: %s\n", p.errorText(cmd, p.failureText(err)))
+		fmt.Fprintf(p.Stderr, "jeton: %s\n", p.errorText(cmd, failureText(err)))
 		return exitFailed
 	}
 }

@@ -15,6 +15,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli/paste"
 	"jeton/internal/system/localfile"
+	"jeton/security/token"
 )
 
 const MinPassword = 6 // characters
@@ -26,6 +27,9 @@ const MaxSecretFile = 64 << 10
 func (p *Program) ReadInput(path string, limit int) (data []byte, name string, err error) {
 	if path != "-" {
 		data, err = localfile.ReadUpTo(path, limit)
+		if err != nil && token.HasSecret(path) {
+			err = errors.New("that is a secret, not the name of a file: put it into a file, or give - and write it to stdin")
+		}
 		return data, path, err
 	}
 	data, err = p.ReadStdin("input", limit)
@@ -68,7 +72,7 @@ func (p *Program) ReadWith(decode func([]byte) (string, error), path string, lim
 	case err != nil:
 		return "", fmt.Errorf("%s: %w", name, err)
 	case text == "":
-		return "", fmt.Errorf("%s is empty", name)
+		return "", fmt.Errorf("%s is empty: check the command that should have written it", name)
 	}
 	return text, nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"regexp"
 	"slices"
 	"strconv"
@@ -38,16 +37,11 @@ func (p *Program) usageText(cmd *cobra.Command, err error) string {
 }
 
 // failureText explains the mistakes in a command line that are found only after it was parsed.
-func (p *Program) failureText(err error) string {
+func failureText(err error) string {
 	if set := exclusiveFlags.FindStringSubmatch(err.Error()); set != nil {
 		return "give only one of --" + strings.ReplaceAll(set[1], " ", " and --")
 	}
-	if file, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(file, fs.ErrNotExist) && slices.Contains(p.args, file.Path) {
-		if message := strings.TrimSuffix(err.Error(), "; nothing was changed"); strings.HasSuffix(message, file.Error()) { // it has no advice yet
-			return err.Error() + "; check the path, or create the file first"
-		}
-	}
-	return err.Error()
+	return err.Error() + systemAdvice(err)
 }
 
 // missingArgument names the first argument of the usage line. No command needs more than one.

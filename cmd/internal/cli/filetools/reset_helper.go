@@ -108,6 +108,9 @@ func (h *resetHelper) setPassword(ctx context.Context, c *cli.Client, o resetOpt
 	return fmt.Errorf("the password of [%s] may have been changed or not; run this command again: %w", cli.Visible(o.user), err)
 }
 
+const urlVariableAdvice = "that address comes from JETON_URL, which overrides the address in the config directory: " +
+	"unset JETON_URL, or give --url and --config of the same node"
+
 // waitAccepted waits until the node accepts the helper.
 func (h *resetHelper) waitAccepted(ctx context.Context, as *cli.Client, timeout time.Duration) error {
 	deadline := time.Now().Add(timeout)
@@ -119,10 +122,14 @@ func (h *resetHelper) waitAccepted(ctx context.Context, as *cli.Client, timeout 
 			return nil
 		case ctx.Err() != nil:
 			return errors.New("interrupted; nothing was changed")
+		case cli.Status(err) == 0 && as.URLFromEnv:
+			return fmt.Errorf("%w\n%s", err, urlVariableAdvice)
 		case cli.Status(err) == 0:
 			return err
 		case late && cli.Status(err) != http.StatusUnauthorized:
 			return fmt.Errorf("the node at %s cannot change a password now: %w", as.Base(), err)
+		case late && as.URLFromEnv:
+			return fmt.Errorf("the node at %s does not accept the temporary user that this command added in %s; %s", as.Base(), h.dir, urlVariableAdvice)
 		case late && h.inData:
 			return fmt.Errorf("the node at %s does not accept the temporary user that this command added to %s: is that its path.data, and does the node run this release? %w", as.Base(), h.dir, err)
 		case late:

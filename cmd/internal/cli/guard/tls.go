@@ -54,7 +54,7 @@ func followCertificate(on machine.Machine, certFile, keyFile string, log *slog.L
 		return nil, nil, fmt.Errorf("--tls-cert and --tls-key: %w; let a group read the files and their directory, "+
 			"and add the guard to that group, under systemd with SupplementaryGroups=; see docs/protect/own-certificates.md", err)
 	} else if err != nil {
-		return nil, nil, fmt.Errorf("--tls-cert and --tls-key: %w", err)
+		return nil, nil, fmt.Errorf("--tls-cert and --tls-key: %w; give a PEM certificate and the private key that belongs to it", err)
 	}
 	reload := func([]byte) {
 		if err := load(); err != nil {

@@ -36,12 +36,18 @@ func parseURLFile(path, content string) (urls []string, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	for line := range strings.Lines(text) {
+	const form = "must list the nodes' addresses, such as https://node0.example:9200, separated by commas"
+	for i, line := range strings.Split(text, "\n") {
 		line, _, _ = strings.Cut(line, "#")
-		urls = append(urls, splitURLs(line)...)
+		for _, address := range splitURLs(line) {
+			if correction := cli.AddressCorrection(address); correction != "" {
+				return nil, fmt.Errorf("%s %s; the address in line %d: %s", path, form, i+1, correction)
+			}
+			urls = append(urls, address)
+		}
 	}
-	if len(urls) == 0 || cli.CheckAddresses(urls) != nil {
-		return nil, fmt.Errorf("%s must list the nodes' addresses, such as https://node0.example:9200, separated by commas", path)
+	if len(urls) == 0 {
+		return nil, fmt.Errorf("%s %s", path, form)
 	}
 	return urls, nil
 }

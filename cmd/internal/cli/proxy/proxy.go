@@ -163,9 +163,9 @@ func (o options) credential(ctx context.Context, p *cli.Program) (l client.Login
 	case o.jwtFile != "" || token == "" && jwtFile != "":
 		l.JWT, err = p.FollowToken("the JWT of --jwt-file or JETON_JWT_FILE", cmp.Or(o.jwtFile, jwtFile))
 	case token != "":
-		l.Token = client.Static(token)
+		l.Token, err = client.Static(token), cli.CheckNotEnrollment(token)
 	case jwt != "":
-		l.JWT = client.Static(jwt)
+		l.JWT, err = client.Static(jwt), cli.CheckNotEnrollment(jwt)
 	default:
 		err = cli.UsageErrorf("without --as-me, the proxy logs in as an account, never as a person: give --identity, --token-file or --jwt-file, or else --as-me")
 	}

@@ -2,6 +2,7 @@ package renewal
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
@@ -31,7 +33,7 @@ func readFile(path string) (*file, error) {
 		return nil, err
 	}
 	text, err := localfile.Token(data)
-	if err != nil {
+	if err = cmp.Or(err, cli.CheckNotEnrollment(text)); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	current, ok := token.ParseBearer(text)

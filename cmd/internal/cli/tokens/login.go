@@ -168,7 +168,7 @@ func login(ctx context.Context, p *cli.Program, account string, o loginOptions) 
 	l := jetonclient.Login{Account: account, Roles: append(o.roles, strings.Fields(o.scope)...), Audience: o.audience, Service: o.service}
 	if o.cluster.TokenFile != "" {
 		token, err := p.ReadToken(o.cluster.TokenFile)
-		if err != nil {
+		if err = cmp.Or(err, cli.CheckNotEnrollment(token)); err != nil {
 			return none, fmt.Errorf("--token-file: %w", err)
 		}
 		if bearer, ok := jetontoken.ParseBearer(token); ok && account == "" {
@@ -179,7 +179,7 @@ func login(ctx context.Context, p *cli.Program, account string, o loginOptions) 
 		l.Account, l.Token = account, jetonclient.Static(token)
 	} else {
 		jwt, err := workloadJWT(ctx, p, c, o)
-		if err != nil {
+		if err = cmp.Or(err, cli.CheckNotEnrollment(jwt)); err != nil {
 			return none, err
 		}
 		l.JWT = jetonclient.Static(jwt)
@@ -188,9 +188,11 @@ func login(ctx context.Context, p *cli.Program, account string, o loginOptions) 
 	err = c.Explained(err)
 	switch {
 	case errors.Is(err, jetonclient.ErrOutcomeUnknown):
-		return none, fmt.Errorf("no access token arrived from %s; log in again, with a new JWT if the trust is for single use", c.Where(err))
+		return none, fmt.Errorf("no access token arrived from %s; log in again, with a new JWT if the trust is for single use%s", c.Where(err), c.Where(err).ClusterPortHint(err))
 	case errors.Is(err, jetonclient.ErrUnauthenticated) && l.JWT != nil:
 		return none, fmt.Errorf("cannot log in as %s: %w; an administrator can compare the JWT with the account's trusts, with 'jeton trust explain'", account, err)
+	case errors.Is(err, jetonclient.ErrUnauthenticated):
+		return none, fmt.Errorf("cannot log in as %s: %w; the token %s", account, err, cli.RefusedTokenAdvice)
 	case err != nil:
 		return none, fmt.Errorf("cannot log in as %s: %w", account, err)
 	}

@@ -261,7 +261,7 @@ func (r *run) operate(args ...string) reply {
 	return got
 }
 
-var warning = regexp.MustCompile(`warning: .*guard of (another service|\S+)(?:, or .*)? is unreachable, and may admit it until (\d\d:\d\d)(?: on (\S+))?`)
+var warning = regexp.MustCompile(`warning: .*guard of (another service|\S+)(?:, or .*)? is unreachable, and may still allow the revoked access until (\d\d:\d\d)(?: on (\S+))?`)
 
 // command runs a command as the administrator, or as a team.
 func (r *run) command(team string, args ...string) reply {

@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"jeton/security/token"
+)
+
+// RefusedTokenAdvice follows a node's refusal of a token. A node does not tell an unauthenticated client the reason.
+const RefusedTokenAdvice = "may be incomplete, expired, revoked or from a different cluster; an administrator can find out with 'jeton token inspect --value-file'"
+
+// refusedCredential names the credential that authorization has chosen, and what may be wrong with it.
+func (p *Program) refusedCredential(f ClientFlags) string {
+	password := "the password"
+	switch {
+	case f.token != "" && Exists(f.token):
+		return "--token has the name of a file, so use --token-file"
+	case f.token != "":
+		return "the token in --token " + RefusedTokenAdvice
+	case f.TokenFile != "":
+		return "the token in --token-file " + RefusedTokenAdvice
+	case !f.givesCredential() && p.Getenv("JETON_TOKEN") != "":
+		return "the token in JETON_TOKEN " + RefusedTokenAdvice
+	case f.PasswordFile != "":
+		password += " in --password-file"
+	case p.Getenv("JETON_PASSWORD") != "":
+		password += " in JETON_PASSWORD"
+	}
+	return fmt.Sprintf("%s is not that of the user %s, or that user is unknown or disabled", password, cmp.Or(f.user, p.Getenv("JETON_USER"), "elastic"))
+}
+
+// CheckNotEnrollment refuses an enrollment string that was given in place of a token or a JWT.
+func CheckNotEnrollment(value string) error {
+	if strings.HasPrefix(value, token.EnrollmentPrefix) {
+		return errors.New("that is an enrollment string, not a token: give it to 'jeton enroll DIRECTORY' on stdin; " +
+			"then use --identity DIRECTORY for a guard or a proxy, or --token-file DIRECTORY/token")
+	}
+	return nil
+}
