@@ -187,3 +187,23 @@ func FuzzKnowingLessNeverGrantsMore(f *testing.F) {
 		}
 	})
 }
+
+func TestAnExpressionThatLuceneReadsDifferentlyHasAWarning(t *testing.T) {
+	for expression, operator := range map[string]string{
+		`"ext-".*`: `"`, `ext-@`: "@", `@-ext`: "@", `ext@admin`: "@", `(a@|b.*)`: "@", `@example\.com`: "@", `ext-@@example\.com`: "@",
+		`ext\\@`: "@", `ext|#`: "#", `ext[0-9]+?`: "+?", `ext-a{2}?`: "}?", `ext$.*`: "$", `ext^a`: "^", `.*@a\.com|ext-@`: "@",
+
+		`ext-.*`: "", `.*@example\.com`: "", `[a-z]+@(a|b)\.com`: "", `ext-.*@.*`: "", `ext-\@\#\"`: "", `ext[]@#"$^]`: "",
+		`^a$|^b$`: "", `(?i)^ext-.*?`: "", `a\+?`: "", `[^a]b`: "", `[[:alpha:]@]x`: "", `\Qa@\E`: "", `a\p{L}?`: "",
+	} {
+		value, _ := json.Marshal("/" + expression + "/")
+		rule := field("groups", string(value))
+		for _, rules := range []string{rule, allOf(member, `{"except":`+rule+`}`)} {
+			m := rolemapping.Mapping{Enabled: true, Rules: json.RawMessage(rules)}
+			got := strings.Join(m.Warnings(), "\n")
+			if strings.Contains(got, "Lucene") != (operator != "") || operator != "" && !strings.Contains(got, "has ["+operator+"]") {
+				t.Errorf("%s has the warnings %q", rules, got)
+			}
+		}
+	}
+}

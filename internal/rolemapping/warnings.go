@@ -30,6 +30,7 @@ func (m *Mapping) WarningsAt(provider person.Provider) (warnings []string) {
 		found := []string{r.contradiction()}
 		if r.op == opField {
 			found = append(r.valueWarnings(), r.fieldWarning(excepted), r.providerWarning(provider, excepted))
+			found = append(found, r.luceneWarnings(excepted)...)
 		}
 		for _, warning := range found {
 			if warning != "" && len(warnings) <= maxWarnings && !slices.Contains(warnings, warning) {
