@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"jeton/internal/resource"
+	"jeton/internal/text/strictjson"
 	"jeton/security/trust"
 )
 
@@ -105,6 +106,8 @@ func (f field) read(r *request, body resource.Body) error {
 			delete(body, f.Key)
 		case json.Valid([]byte(text)):
 			body[f.Key] = json.RawMessage(text)
+		case strings.Contains(text, "{"):
+			return invalid("[" + f.Key + "] must be a JSON object, but " + strictjson.FindMistake(text).Error())
 		default:
 			resource.Set(body, f.Key, text) // CheckForm says what the value must look like
 		}

@@ -18,6 +18,7 @@ func TestRoleMappingsHavePagesAndForms(t *testing.T) {
 
 		filled := with(ann.form("role-mappings", "create-role-mapping"), "role_mapping=staff", "roles=viewer")
 		ann.expect(400, "must be a JSON object")(ann.send("create-role-mapping", with(filled, "rules=groups: staff")...))
+		ann.expect(400, "line 1 has a comment")(ann.send("create-role-mapping", with(filled, "rules={} // staff")...))
 		ann.expect(200, "Role mapping staff was created.")(ann.send("create-role-mapping", with(filled, `rules={"field": {"username": ["*", "<b>"]}}`)...))
 		ann.expect(200, "match everybody who can sign in")(ann.open(page))
 		ann.expect(200, "&lt;b&gt;")(ann.open(page))

@@ -7,9 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"jeton/internal/system/localfile"
+	"jeton/internal/text/strictjson"
 	"jeton/security/workload"
 )
 
@@ -63,8 +63,8 @@ func readKeyFile(path string) (keys []workload.Key, err error) {
 	if err == nil {
 		text, err = localfile.Decode(data)
 	}
-	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(text), new(json.RawMessage))); ok && err == nil {
-		err = fmt.Errorf("line %d is not valid JSON: save the JWK set as the provider publishes it", 1+strings.Count(text[:syntax.Offset], "\n"))
+	if mistake := strictjson.FindMistake(text); mistake != nil && err == nil {
+		err = fmt.Errorf("%w; the file must have the JWK set as the provider publishes it", mistake)
 	}
 	if err == nil {
 		keys, _, err = workload.ParseKeySet([]byte(text))

@@ -82,7 +82,7 @@ func TestKeysComeFromAFileThatCanBeReplaced(t *testing.T) {
 	testkit.WriteFile(t, file, string(op.PublicKey()))
 	wantProblem(t, p, "[op.jwkset_path]")
 	testkit.WriteFile(t, file, "{\n\"keys\": [],\n}\n")
-	wantProblem(t, p, "line 3 is not valid JSON")
+	wantProblem(t, p, "line 2 has a trailing comma")
 	for way, save := range testkit.WaysToSave() {
 		t.Run(way, func(t *testing.T) {
 			if err := os.WriteFile(file, []byte(save(string(op.JWKS())+"\n")), 0o600); err != nil {

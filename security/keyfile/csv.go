@@ -107,8 +107,9 @@ func (t *table) read(body string) (rows []Row, errs []RowError) {
 		if errors.Is(err, io.EOF) {
 			return rows, errs
 		}
+		text := body[start:r.InputOffset()]
 		if broken, ok := errors.AsType[*csv.ParseError](err); ok {
-			return nil, append(errs, RowError{t.line + broken.StartLine, `a quotation mark is misplaced: put the whole cell in "…", and double those in it`})
+			return nil, append(errs, RowError{t.line + broken.StartLine, withCause(`a quotation mark is misplaced: put the whole cell in "…", and double those in it`, text, "")})
 		}
 		if isBlank(cells) {
 			continue
@@ -124,12 +125,15 @@ func (t *table) read(body string) (rows []Row, errs []RowError) {
 			t.watched[i].see(cells[t.watched[i].Number-1], row.Line)
 		}
 		row.Key, row.Warning, err = t.key(cells)
+		if leadingComment.MatchString(text) {
+			row.Warning = commentWarning
+		}
 		name := [2]string{row.Account, row.Name}
 		switch first, repeated := names[name]; {
 		case len(rows)+t.roleNames >= maxEntries:
 			return nil, append(errs, RowError{row.Line, fmt.Sprintf("the file has more than %d keys and names of roles: split it", maxEntries)})
 		case err != nil:
-			errs = append(errs, RowError{row.Line, err.Error()})
+			errs = append(errs, RowError{row.Line, withCause(err.Error(), text, row.Account)})
 		case repeated && rows[first].Key == row.Key:
 		case repeated:
 			errs = append(errs, RowError{row.Line, fmt.Sprintf("row %d has the same account and name: give each key a different name", rows[first].Line)})
@@ -178,6 +182,7 @@ var knownColumns = []string{"account", "name", "value", "sha256", "expires", "ro
 func findHeader(text string, ignorable []string) (h header, body string, err error) {
 	const searched = 20
 	nearest, fewest := 1, []string(nil) // the line that lacks the fewest columns, if it has any
+	advice := ""
 	for h.line = 1; h.line <= searched; h.line++ {
 		var line string
 		line, text, _ = strings.Cut(text, "\n")
@@ -194,12 +199,15 @@ func findHeader(text string, ignorable []string) (h header, body string, err err
 			case lacks == nil:
 				return h, text, repeated
 			case len(lacks) < len(neededColumns) && (fewest == nil || len(lacks) < len(fewest)):
-				nearest, fewest = h.line, lacks
+				nearest, fewest, advice = h.line, lacks, ""
+				if leadingComment.MatchString(line) {
+					advice = "; it begins like a comment, which CSV does not allow"
+				}
 			}
 		}
 	}
 	if fewest != nil {
-		return header{line: nearest}, "", fmt.Errorf("the header has no column %s: rename or add it", strings.Join(fewest, ", and no column "))
+		return header{line: nearest}, "", fmt.Errorf("the header has no column %s: rename or add it%s", strings.Join(fewest, ", and no column "), advice)
 	}
 	return header{line: 1}, "", errors.New("the header is missing: it needs the columns account, name, and value or sha256, and may have expires and roles")
 }
@@ -299,7 +307,7 @@ func (t *table) roles(cell string) *[]string {
 func (k Key) CheckNames() error {
 	namespace, service, _ := strings.Cut(k.Account, "/")
 	switch {
-	case namespace == "" || service == "" || strings.Contains(service, "/"):
+	case namespace == "" || service == "" || strings.Contains(service, "/") || leadingComment.MatchString(namespace):
 		return errors.New("the account must have the form NAMESPACE/SERVICE")
 	case !token.ValidName(k.Name):
 		return errors.New("the name must have 1 to 256 letters, digits, - and _, and must not begin with _")

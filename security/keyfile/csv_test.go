@@ -69,3 +69,28 @@ func TestJoinedFilesMayRepeatTheirHeader(t *testing.T) {
 		t.Errorf("a header with other columns: %v", errs)
 	}
 }
+
+func TestACommentOrAFenceIsNamed(t *testing.T) {
+	const file = "account,name,value\na/b,c,KEY\n"
+	for text, want := range map[string]string{
+		"```csv\n" + file + "```":           "row 4: it is a Markdown code fence",
+		file + "~~~":                        "row 3: it is a Markdown code fence",
+		file + "\n # from the vault":        "row 4: it is a comment",
+		file + `# the "old" keys`:           "row 3: it is a comment",
+		file + "// one, two, three, four":   "row 3: it is a comment",
+		file + "#a/b,d,KEY2":                "row 3: it is a comment",
+		file + "a/b,d,KEY2 # old":           "it seems to end with a comment",
+		"# " + file:                         "row 1: the header has no column account: rename or add it; it begins like a comment",
+		"value,account,name\n#NAME?,a/b,c":  "row 2: a spreadsheet",
+		"#,account,name,value\n#1,a/b,c,xy": "the value is too short",
+	} {
+		_, errs := Parse(strings.ReplaceAll(text, "KEY", key))
+		if got := fmt.Sprint(errs); len(errs) != 1 || !strings.Contains(got, want) || strings.Contains(got, key) {
+			t.Errorf("%q: %s", text, got)
+		}
+	}
+	rows, errs := Parse("id,account,name,value\n# 1,a/b,c," + key)
+	if errs != nil || len(rows) != 1 || !strings.Contains(rows[0].Warning, "like a comment") {
+		t.Errorf("a valid row that looks like a comment: %v, %v", rows, errs)
+	}
+}

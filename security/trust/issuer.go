@@ -13,6 +13,7 @@ import (
 	"strings"
 	"unicode"
 
+	"jeton/internal/text/strictjson"
 	"jeton/security/token"
 	"jeton/security/workload"
 )
@@ -186,6 +187,9 @@ func (i Issuer) checkKeys() error {
 // CheckKeySet returns an error unless the key set has a key that can verify JWTs, and no private key.
 func CheckKeySet(set []byte) error {
 	_, _, err := workload.ParseKeySet(set)
+	if mistake := strictjson.FindMistake(string(set)); mistake != nil {
+		return fmt.Errorf("%w, but %w", err, mistake)
+	}
 	return err
 }
 

@@ -34,8 +34,8 @@ var rules = []rule{
 	commands("program", "cmd/internal/cli/...", "node"),
 	{
 		pkg:     "cmd/internal/cli",
-		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
-		foreign: []string{"github.com/spf13", "golang.org/x/term"},
+		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/text/strictjson", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
+		foreign: []string{"github.com/spf13", "golang.org/x/term", "golang.org/x/text/width"},
 	},
 	{
 		pkg:     "cmd/internal/cli/paste",
@@ -100,7 +100,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
+		ours: []string{"internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
 	},
 	{
 		pkg:  "admin",
@@ -120,7 +120,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/oidc",
-		ours:    []string{"internal/system/connlimit", "internal/system/localfile", "internal/person", "security/token", "security/trust", "security/workload"},
+		ours:    []string{"internal/text/strictjson", "internal/system/connlimit", "internal/system/localfile", "internal/person", "security/token", "security/trust", "security/workload"},
 		foreign: []string{"golang.org/x/oauth2", "golang.org/x/sync/singleflight"},
 	},
 	{
@@ -269,7 +269,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/trust",
-		ours: []string{"internal/text/spelling", "security/token", "security/workload", "internal/text/wildcard"},
+		ours: []string{"internal/text/spelling", "internal/text/strictjson", "security/token", "security/workload", "internal/text/wildcard"},
 	},
 	{
 		pkg:  "node/internal/keyfetch",
@@ -424,7 +424,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/text/yamltext",
-		ours:    []string{"internal/system/localfile"},
+		ours:    []string{"internal/text/strictjson", "internal/system/localfile"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{

@@ -1,5 +1,5 @@
 // Package strictjson reads JSON and refuses duplicate keys and documents that are nested too
-// deep. The caller supplies the error texts.
+// deep. The caller supplies the error texts. FindMistake explains a syntax error to a person.
 package strictjson
 
 import (

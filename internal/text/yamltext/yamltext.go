@@ -3,7 +3,6 @@
 package yamltext
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+
+	"jeton/internal/text/strictjson"
 )
 
 // SyntaxError is a mistake in the text. It never quotes the text, which may hold secrets.
@@ -43,8 +44,10 @@ func parseText(text string, several bool) ([]*yaml.Node, error) {
 	if at := longTagPrefix.FindStringIndex(text); at != nil { // the library copies it into every tagged value
 		return nil, &SyntaxError{strings.Count(text[:at[1]], "\n") + 1, "has a %TAG directive that is too long: remove it"}
 	}
-	if json.Valid([]byte(text)) {
+	if mistake := strictjson.FindMistake(text); mistake == nil {
 		text = fromJSON(text)
+	} else if slashComment.MatchString(text[mistake.Offset:]) { // YAML would read the comment as part of a value
+		return nil, &SyntaxError{mistake.Line, "has a comment with // or /*, which neither JSON nor YAML allows: remove it"}
 	}
 	if strings.Contains(text, "\u00a0") { // text that is copied from a web page has no-break spaces
 		text = indentAndKey.ReplaceAllStringFunc(text, strings.NewReplacer("\u00a0", " ").Replace)
@@ -89,6 +92,8 @@ var (
 	tabIndent         = regexp.MustCompile(`(?m)^ *\t`)
 	indentAndKey      = regexp.MustCompile(`(?m)^[ \x{A0}]*(-[ \x{A0}]+)?([\w.-]+:[ \x{A0}]+)?`)
 	markdownFence     = regexp.MustCompile("(?m)^```")
+	slashComment      = regexp.MustCompile(`^(//|/\*+\s+[^\s,\]}]|/\*\w+\*/)`) // but not a path such as /*/orders
+	slashLine         = regexp.MustCompile(`(?m)^ *//`)
 	flowPlaceholder   = regexp.MustCompile(`(?m)^[^#\n]*[\[,] *\$\{`)
 	flowVariable      = regexp.MustCompile(`(?m)^[^#\n]*[\[,] *[\w^/][^\s,"'\]]*[{\[]`)
 	leadingStar       = regexp.MustCompile(`(?m)^[^#\n]*([\[,] *|[:-] +)\*([^\w-]|$)`)
@@ -137,6 +142,9 @@ func explain(text string, err error) *SyntaxError {
 				return &SyntaxError{lineAt(from + at[0]), cause.reason}
 			}
 		}
+	}
+	if at := slashLine.FindStringIndex(text); at != nil && lineAt(at[0]) <= line+1 {
+		return &SyntaxError{lineAt(at[0]), "begins with //, but a comment in YAML begins with #"}
 	}
 	return &SyntaxError{max(line, 1), "is not YAML: " + reason}
 }
