@@ -127,7 +127,7 @@ func reworded(err, kind error, reason string) error {
 // printable replaces what could control a terminal or forge a line of a log.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
+		if !unicode.IsGraphic(r) {
 			return '?'
 		}
 		return r

@@ -45,7 +45,7 @@ func (c *csvWriter) flush() error {
 
 // formula matches where a spreadsheet would begin to calculate. In many languages, a semicolon also
 // begins a cell, and a line break a row, even inside quotes.
-var formula = regexp.MustCompile(`(^|[;\n])([ "]*[-=+@＝＋－＠])`)
+var formula = regexp.MustCompile(`(^|[;\n])([\p{Zs}"]*[-=+@＝＋－＠])`)
 
 // asText returns a value that neither a spreadsheet nor a terminal acts on.
 func asText(value string) string {

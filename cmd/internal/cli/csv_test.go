@@ -1,6 +1,9 @@
 package cli
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestTextStaysTextInASpreadsheet(t *testing.T) {
 	for value, want := range map[string]string{
@@ -13,9 +16,35 @@ func TestTextStaysTextInASpreadsheet(t *testing.T) {
 		"a;=1+1":          "a;'=1+1",
 		"a\n=1+1":         "a\n'=1+1",
 		"\t=1\x1b[2J":     "?=1?[2J",
+
+		"\u3000=1":                  "'\u3000=1",
+		"a;\u00a0@b":                "a;'\u00a0@b",
+		"\u200d=1":                  "?=1",
+		"ann\u200d":                 "ann?",
+		"é\u200c":                   "é?",
+		"क\u200c\u200c":             "क\u200c?",
+		"a\u202e\u2028\u009b\u3164": "a????",
 	} {
 		if got := asText(value); got != want {
 			t.Errorf("%q is written as %q, want %q", value, got, want)
 		}
+	}
+}
+
+func TestNamesOfAllLanguagesAreWrittenUnchanged(t *testing.T) {
+	for _, name := range []string{
+		"山田\u3000太郎", "Jean\u00a0Luc\u202f!", "علی\u200cرضا", "ශ්\u200dරී", "👩🏽\u200d💻", "葛\U000e0100城", "\ue000田", "\U000323b0",
+	} {
+		if asText(name) != name || Visible(name) != name {
+			t.Errorf("%+q is %+q in a CSV file and %+q in a table", name, asText(name), Visible(name))
+		}
+	}
+}
+
+func TestWideAndCombiningCharactersKeepATableAligned(t *testing.T) {
+	var got strings.Builder
+	err := Table{[]string{"NAME", "ID"}, [][]string{{"山\u3000田", "1"}, {"Zoe\u0308", "2"}}}.Write(&got)
+	if want := "NAME    ID\n山\u3000田  1\nZoe\u0308     2\n"; err != nil || got.String() != want {
+		t.Errorf("%v:\n%s", err, &got)
 	}
 }
