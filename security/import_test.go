@@ -254,3 +254,13 @@ func TestAnotherClustersTokenOutlivesANativeTokenWithItsName(t *testing.T) {
 	expectPermitted(t, err, deleteErr)
 	n.expectAccepted(presented(foreign))
 }
+
+func TestAUseThatIsNotYetRecordedKeepsATokenOutOfTheUnused(t *testing.T) {
+	n := withAccounts(t, "shop/api")
+	expectImport(t, n, elastic, "2 0 0", keyOf("shop/api", "used", oldKey), keyOf("shop/api", "idle", oldKey+"2"))
+	n.world.Now = n.world.Now.Add(3 * time.Hour)
+	n.expectAccepted("Bearer " + oldKey)
+	if unused, err := n.AllCredentials(t.Context(), elastic, time.Hour); err != nil || len(unused) != 1 || unused[0].Name != "idle" {
+		t.Errorf("%+v, %v", unused, err)
+	}
+}

@@ -352,6 +352,9 @@ func (s *Service) AllCredentialsSeq(ctx context.Context, who Identity, unusedFor
 	if err != nil {
 		return 0, nil, err
 	}
+	if unusedFor != 0 {
+		s.gatherUses(ctx) // people revoke the tokens in this list
+	}
 	return s.listCredentials(ctx, visible, unusedFor, func(*fsm.ServiceToken) bool { return true })
 }
 

@@ -62,6 +62,8 @@ type TokenPage struct {
 	Tokens []TokenInfo
 	// Disabled and Deleted have the accounts of Tokens that are so. No node accepts their tokens.
 	Disabled, Deleted map[string]bool
+	// UsesMissingFrom is as in ImportedTokens, for a search for imported or unused tokens.
+	UsesMissingFrom []string
 }
 
 func (p *TokenPage) add(state *fsm.State, t *fsm.ServiceToken, now time.Time) {
@@ -79,6 +81,10 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 	if err != nil {
 		return TokenPage{}, err
 	}
+	var page TokenPage
+	if q.Limit > 0 && (q.Imported || q.UnusedFor > 0) { // people revoke the tokens in these lists
+		page.UsesMissingFrom = s.gatherUses(ctx)
+	}
 	state, err := s.Fresh(ctx)
 	if err != nil {
 		return TokenPage{}, err
@@ -86,7 +92,7 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 	now := s.now()
 	if visible.all && q == (TokenSearch{Account: q.Account, Offset: q.Offset, Limit: q.Limit}) {
 		list := state.ServiceTokenList(q.Account)
-		page := TokenPage{Total: list.Len()}
+		page.Total = list.Len()
 		for i := max(0, q.Offset); i < list.Len() && len(page.Tokens) < q.Limit; i++ {
 			page.add(state, new(list.At(i)), now)
 		}
@@ -96,7 +102,6 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 		account, name string
 		rank          int64
 	}
-	var page TokenPage
 	var found []match
 	end := max(0, q.Offset) + q.Limit
 	dropBeyondPage := func() {

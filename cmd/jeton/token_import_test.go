@@ -152,3 +152,29 @@ func TestANodeThatCannotImportRolesIsNamed(t *testing.T) {
 	refusing := newAPI(t, map[string]string{"POST /_security/service/_import": `400 {"error":{"reason":"another cause"}}`})
 	refusing.run(t, "token", "import", file).expect(t, exitFailed, "", "another cause (HTTP 400)")
 }
+
+func TestAKeyThatWasJustUsedNeverLooksUnused(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		o := operator{t: t}.at(n)
+		const key = "sk_old_4f9a1c0b7d2e83a65b"
+		o.must("account", "create", "shop/api")
+		o.must("token", "import", savedAs(t, "account,name,value\nshop/api,old,"+key))
+		n.Do(http.MethodGet, "/_security/_authenticate", "", nodetest.Bearer(key))
+		o.must("token", "rotate", "shop/api/old")
+		if list := o.must("token", "list", "--imported"); !strings.Contains(list, " or earlier (not since the rotation)") {
+			t.Errorf("the imported keys:\n%s", list)
+		}
+		for _, format := range []string{"json", "csv"} {
+			if got := o.run("token", "list", "--imported", "-o", format); !strings.Contains(got.stderr, "as late as last_used") {
+				t.Errorf("the note for %s is %q", format, got.stderr)
+			}
+		}
+
+		n.Do(http.MethodGet, "/_security/_authenticate", "", nodetest.Bearer(key))
+		if list := o.must("token", "list", "--imported"); strings.Contains(list, "not since") {
+			t.Errorf("after another use:\n%s", list)
+		}
+	})
+}

@@ -172,7 +172,15 @@ func listImported(ctx context.Context, p *cli.Program, c *cli.Client, output *cl
 		return c.API.ImportedTokens(ctx, unused, &report)
 	}
 	list := newTokenListing(p, c, output, selected, importedHeader, TokenInfo.importedRow)
-	err := cli.Each(ctx, c, imported, func(t jetonclient.Token) error { return list.add(indexToken(t)) })
+	uncertain := false
+	err := cli.Each(ctx, c, imported, func(token jetonclient.Token) error {
+		t := indexToken(token)
+		uncertain = uncertain || t.keyUseUncertain() && selected.Has(t.qualifiedName())
+		return list.add(t)
+	})
+	if uncertain && output.Value != "text" {
+		p.Notef("warning: imported_key_last_used counts only uses since a rotation; a key without it may have been used as late as last_used")
+	}
 	noteMissingUses(p, report.UsesMissingFrom)
 	return list.finish(list.explained(ctx, err))
 }
@@ -292,8 +300,16 @@ func (t TokenInfo) importedRow() []string {
 	if end := cmp.Or(t.PreviousUntil, t.Expires); end != 0 {
 		until = cli.Minute(end)
 	}
-	return []string{t.qualifiedName(), cli.UsedHour(t.KeyLastUsed), cli.YesNo(t.PreviousUntil != 0), until}
+	used := cli.UsedHour(t.KeyLastUsed)
+	if t.keyUseUncertain() {
+		used = cli.UsedHour(t.LastUsed) + " or earlier (not since the rotation)"
+	}
+	return []string{t.qualifiedName(), used, cli.YesNo(t.PreviousUntil != 0), until}
 }
+
+// keyUseUncertain reports whether the imported key may have been used before its rotation. The cluster does not
+// record whether the token's last use was with the key or with the new secret.
+func (t TokenInfo) keyUseUncertain() bool { return t.KeyLastUsed == 0 && t.LastUsed != 0 }
 
 func (t TokenInfo) qualifiedName() string { return t.ServiceAccount + "/" + t.Name }
 
