@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"net/url"
@@ -14,10 +15,35 @@ import (
 // fleetTable is the data of the page fleet.
 type fleetTable struct {
 	fleet.List
-	Rows      []fleet.Instance
+	Rows      []process
 	Attention []attention
 	Filters   []filter
 	pager
+}
+
+// process is a row of the fleet. A proxy has an instance for each of its services, and the row leads with
+// an instance that has a problem, if there is any.
+type process struct {
+	fleet.Instance
+	Others []fleet.Instance
+}
+
+func processesOf(instances []fleet.Instance) (rows []process) {
+	rowOf := map[string]int{}
+	for _, i := range instances {
+		at, seen := rowOf[i.ID]
+		if !seen {
+			rowOf[i.ID] = len(rows)
+			rows = append(rows, process{Instance: i})
+			continue
+		}
+		row := &rows[at]
+		if row.Problem == "" && i.Problem != "" {
+			row.Instance, i = i, row.Instance
+		}
+		row.Others = append(row.Others, i)
+	}
+	return rows
 }
 
 func (c *console) fleet(r *request) (view, error) {
@@ -27,10 +53,14 @@ func (c *console) fleet(r *request) (view, error) {
 	rows := slices.DeleteFunc(slices.Clone(list.Instances), func(i fleet.Instance) bool {
 		return show != "" && show != i.Kind && show != i.State || !strings.Contains(strings.Join([]string{i.ID, i.Account, i.Service, i.Host}, " "), t.Text)
 	})
-	t.Rows = pageOf(&t.pager, rows, orders[fleet.Instance]{
-		"service": by(func(i fleet.Instance) string { return i.Service }),
-		"version": by(func(i fleet.Instance) string { return i.Version }),
-		"contact": by(func(i fleet.Instance) int64 { return i.LastContact }),
+	t.column = cmp.Or(t.column, "state")
+	t.Rows = pageOf(&t.pager, processesOf(rows), orders[process]{
+		"state": by(func(p process) int {
+			return slices.Index([]string{fleet.Lost, fleet.Forgotten, fleet.Connected}, p.State)
+		}),
+		"service": by(func(p process) string { return p.Service }),
+		"version": by(func(p process) string { return p.Version }),
+		"contact": by(func(p process) int64 { return p.LastContact }),
 	})
 	t.Filters = []filter{t.filter("", "All"), t.filter(fleet.Guard, "Guards"), t.filter(fleet.Proxy, "Proxies"), t.filter(fleet.Lost, "Lost")}
 	return view{"fleet", "Fleet", t}, err

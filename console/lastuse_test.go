@@ -1,6 +1,8 @@
 package console_test
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -33,5 +35,17 @@ func TestTheConsoleWarnsOfAPreviousSecretAndNeverCallsItsAccountUnused(t *testin
 		if _, accounts := ann.open("accounts"); strings.Contains(accounts, ">never<") || !strings.Contains(accounts, "leaves out revoked tokens") {
 			t.Errorf("the accounts after the revocation:\n%s", accounts)
 		}
+	})
+}
+
+func TestAKeyThatWasUsedJustBeforeItsRotationShowsThatUse(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t, `{}`)
+		const key = "sk_old_4f9a1c0b7d2e83a65b"
+		put(t, s.Node, "/_security/service/_import", fmt.Sprintf(`{"keys":[{"account":"shop/web","name":"old","sha256":"%x"}]}`, sha256.Sum256([]byte(key))))
+		s.Do("GET", "/_security/_authenticate", "", nodetest.Bearer(key))
+		s.ann.expect(200, "The previous secret expires")(s.ann.send("rotate-token", "account=shop/web", "token=old", "hours=24"))
+		s.ann.expect(200, "imported key: this hour or earlier (not since the rotation)")(s.ann.open("tokens?show=imported"))
 	})
 }

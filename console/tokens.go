@@ -17,6 +17,7 @@ type tokenTable struct {
 	Tokens            []security.TokenInfo
 	Disabled, Deleted map[string]bool // accounts
 	Account           string          // "": of all accounts
+	UsesMissingFrom   []string        // nodes
 	Filtered          bool
 	Filters           []filter
 	pager
@@ -70,6 +71,7 @@ func (c *console) tokenTable(r *request, principal string) (tokenTable, error) {
 	search.Order, search.Descending = tokenOrders[t.column], t.descending
 	found, err := c.Security.SearchTokens(r.Context(), r.who, search)
 	t.Tokens, t.Total, t.Disabled, t.Deleted = found.Tokens, found.Total, found.Disabled, found.Deleted
+	t.UsesMissingFrom = found.UsesMissingFrom
 	for _, f := range tokenFilters {
 		t.Filters = append(t.Filters, t.filter(f.name, f.title))
 	}
@@ -111,7 +113,15 @@ func (c *console) chosenLifetime(r *request) (time.Duration, error) {
 	return time.Duration(days) * day, nil
 }
 
-// secret is the page that shows a new secret, once.
+// enrollWithin returns 0 unless the form asks for an enrollment string.
+func (r *request) enrollWithin() time.Duration {
+	if r.ticked("enroll") {
+		return token.EnrollmentValidity
+	}
+	return 0
+}
+
+// secret is the page that shows a new secret or an enrollment string, once.
 type secret struct {
 	security.CreatedToken
 	Account, URL string
@@ -123,6 +133,12 @@ func (c *console) secret(t security.CreatedToken, principal string) secret {
 	return secret{t, principal, c.URL, strings.HasPrefix(c.URL, "https:"), accountEditor.link(principal)}
 }
 
+// NodeURLs returns the addresses in the enrollment string.
+func (s secret) NodeURLs() []string {
+	e, _ := token.ParseEnrollment(s.Value) // this node has encoded the string
+	return e.URLs
+}
+
 func (c *console) createToken(r *request) (done, error) {
 	principal := r.PostForm.Get("account")
 	namespace, service, _ := strings.Cut(principal, "/")
@@ -131,7 +147,7 @@ func (c *console) createToken(r *request) (done, error) {
 		return done{}, err
 	}
 	created, err := c.Security.CreateServiceToken(r.Context(), r.who, namespace, service, strings.TrimSpace(r.PostForm.Get("token")),
-		security.TokenOptions{Expiration: lifetime, Roles: r.chosenLimit(), Renewable: r.text("renewable") == "true"})
+		security.TokenOptions{Expiration: lifetime, Roles: r.chosenLimit(), Renewable: r.text("renewable") == "true", EnrollWithin: r.enrollWithin()})
 	return done{view: view{"secret", "New token", c.secret(created, principal)}}, err
 }
 
@@ -166,8 +182,9 @@ func (c *console) rotateToken(r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
+	renewable := r.ticked("renewable") || r.ticked("enroll")
 	rotated, err := c.Security.RenewServiceToken(r.Context(), r.who, namespace, service, r.PostForm.Get("token"),
-		security.Rotation{Grace: new(time.Duration(hours) * time.Hour), Expiration: lifetime, Renewable: new(r.text("renewable") == "true")})
+		security.Rotation{Grace: new(time.Duration(hours) * time.Hour), Expiration: lifetime, Renewable: &renewable, EnrollWithin: r.enrollWithin()})
 	return done{view: view{"secret", "New secret", c.secret(rotated, principal)}}, err
 }
 

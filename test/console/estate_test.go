@@ -97,6 +97,9 @@ func TestFortyServicesMakeCompactPages(t *testing.T) {
 		{"services", height, 1800, 3000},
 		{orders, height, 1900, 3600},
 		{orders, `document.getElementById("callers").offsetTop`, 400, 600},
+		{"audit", `document.querySelector("tbody tr").getBoundingClientRect().bottom`, 500, 600},
+		{"audit?show=all&about=shop/*", `document.querySelector("tbody tr").getBoundingClientRect().bottom`, 500, 600},
+		{"fleet", `document.querySelector("tbody tr").offsetHeight`, 45, 110},
 		{"tokens", `document.querySelector("header nav").offsetHeight`, 60, 60}, // one row
 	} {
 		b.open(c.node.URL() + "/_console/" + limit.page)

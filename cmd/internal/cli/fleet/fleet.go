@@ -67,7 +67,11 @@ func gaps(list client.Fleet) (reasons []string) {
 	return reasons
 }
 
+// stateOrder sorts the table as in the console. JSON keeps the order of the API.
+var stateOrder = map[string]int{"lost": 0, "forgotten": 1, "connected": 2}
+
 func writeList(w io.Writer, list client.Fleet) error {
+	slices.SortStableFunc(list.Instances, func(a, b client.Instance) int { return cmp.Compare(stateOrder[a.State], stateOrder[b.State]) })
 	if err := writeInstances(w, list.Instances, list.NextCA != ""); err != nil || !list.Complete {
 		return err
 	}

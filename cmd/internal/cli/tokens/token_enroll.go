@@ -11,6 +11,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/identity"
+	securitytoken "jeton/security/token"
 )
 
 // enrollFlags make create and rotate print an enrollment string instead of a secret.
@@ -29,7 +30,7 @@ func registerEnroll(flags *pflag.FlagSet) *enrollFlags {
 
 // issue calls request with the EnrollWithin of the flags, and completes the enrollment string that it returns.
 func (e *enrollFlags) issue(ctx context.Context, c *cli.Client, request func(within time.Duration) (jetonclient.IssuedToken, error)) (token jetonclient.IssuedToken, err error) {
-	within := time.Hour
+	within := securitytoken.EnrollmentValidity
 	if e.within != "" {
 		within = e.within.Duration()
 	}

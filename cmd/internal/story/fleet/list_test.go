@@ -192,3 +192,14 @@ func TestAGuardOfAnEarlierReleaseIsMissedOnlyIfItWasRefused(t *testing.T) {
 		}
 	})
 }
+
+func TestTheTableBeginsWithTheLost(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		s.service("billing/ledger")
+		s.service("shop/orders")
+		s.guard("billing/ledger")
+		s.guard("shop/orders").kill()
+		time.Sleep(absentAfter)
+		s.wantIn(strings.Split(s.run("fleet", "list").Stdout, "\n")[1], "lost")
+	})
+}
