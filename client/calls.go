@@ -113,6 +113,7 @@ func (c *Client) AccountCalls(ctx context.Context, account string) (calls Accoun
 type CallSummary struct {
 	Coverage
 	Services []Traffic
+	Refusals []RecentRefusal // nil if the node's release does not report them
 }
 
 // Traffic counts a service's calls of today and the six days before.
@@ -124,7 +125,7 @@ type Traffic struct {
 
 // UnmarshalJSON reads the form that Jeton sends.
 func (s *CallSummary) UnmarshalJSON(data []byte) error {
-	return s.decode(data, members{"services": &s.Services})
+	return s.decode(data, members{"services": &s.Services, "refusals": &s.Refusals})
 }
 
 // UnmarshalJSON reads the form that Jeton sends.

@@ -1,8 +1,7 @@
 package console
 
 import (
-	"errors"
-
+	"jeton/internal/finding"
 	"jeton/internal/text/bytesize"
 )
 
@@ -11,9 +10,9 @@ const maxBudgetRows = 5
 
 // budgetTable has the fullest of the budgets that the caller may see.
 type budgetTable struct {
-	Rows           []budgetRow
-	Budget         string
-	Enforced, More bool
+	Rows   []budgetRow
+	Budget string
+	More   bool
 }
 
 type budgetRow struct {
@@ -26,14 +25,17 @@ func (c *console) aboutBudgets(r *request, data *overviewData) error {
 	if err != nil {
 		return err
 	}
-	table := budgetTable{Budget: bytesize.Rounded(report.Budget), Enforced: report.Enforced, More: len(report.Namespaces) > maxBudgetRows}
+	table := budgetTable{Budget: bytesize.Rounded(report.Budget)}
+	data.facts.Budgets = finding.Budgets{Bytes: report.Budget, OnlyWarn: !report.Enforced}
 	for _, u := range report.Namespaces {
-		if len(table.Rows) < maxBudgetRows {
-			table.Rows = append(table.Rows, budgetRow{u.Name, bytesize.Rounded(u.Bytes), u.Largest, 100 * u.Bytes / report.Budget})
+		switch percent := 100 * u.Bytes / report.Budget; {
+		case percent == 0:
+		case len(table.Rows) == maxBudgetRows:
+			table.More = true
+		default:
+			table.Rows = append(table.Rows, budgetRow{u.Name, bytesize.Rounded(u.Bytes), u.Largest, percent})
 		}
-		for _, warning := range u.Warnings {
-			data.Attention = append(data.Attention, attention{Text: sentence(errors.New(warning))})
-		}
+		data.facts.Budgets.Warnings = append(data.facts.Budgets.Warnings, u.Warnings...)
 	}
 	data.Budgets = table
 	return nil

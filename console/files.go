@@ -7,9 +7,6 @@ const fileComparisonAge = 15 * time.Second
 
 func (c *console) aboutFiles(r *request, data *overviewData) error {
 	files, err := c.Security.CompareFiles(r.Context(), r.who, "", fileComparisonAge)
-	for _, warning := range files.Warnings {
-		data.Attention = append(data.Attention, attention{Text: warning})
-	}
-	data.FileNotes = files.Notes
+	data.facts.FileWarnings, data.facts.FileNotes = files.Warnings, files.Notes
 	return err
 }

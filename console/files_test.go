@@ -31,6 +31,6 @@ func TestTheOverviewSaysWhereFilesDiffer(t *testing.T) {
 		})
 		p := signedIn(t, nodes[0], "elastic", c.Password)
 		p.expect(http.StatusOK, "users: the entries for [&lt;b&gt;kim] differ between node0 | node1")(p.open(""))
-		p.expect(http.StatusOK, "Note: users: [node1] is only on node1")(p.open(""))
+		p.expect(http.StatusOK, "users: [node1] is only on node1")(p.open(""))
 	})
 }

@@ -182,9 +182,10 @@ func TestTheOverviewPutsTheWorstFirst(t *testing.T) {
 		put(t, s.Node, "/_security/service/_import", `{"keys":[{"account":"shop/web","name":"old","sha256":"`+strings.Repeat("ab", 32)+`"}]}`)
 		mustPut(t, s.Node, "/_security/role_mapping/all", `{"roles":["viewer"],"rules":{"field":{"username":"*"}}}`)
 		s.call(s.web, "GET", "/orders", 200)
-		s.ann.reads("", "Critical 1 role mapping matches everybody", "Warning 1 service is only observed", "Notice 1 token still has an imported key",
-			"The busiest services", "shop/orders", "Nodes", "Budgets")
-		s.ann.misses("", "shop/idle")
+		s.ann.reads("", "Critical 1 role mapping matches everybody", "Warning shop/orders is only observed", "Notice Imported keys remain",
+			"The busiest services", "shop/orders", "Nodes")
+		s.ann.misses("", "shop/idle no request seen")
+		s.ann.misses("", "Budgets") // they are at 0%
 	})
 }
 

@@ -8,15 +8,15 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/internal/finding"
 	"jeton/internal/fleet"
-	"jeton/internal/remedy"
 )
 
 // fleetTable is the data of the page fleet.
 type fleetTable struct {
 	fleet.List
 	Rows      []process
-	Attention []attention
+	Attention finding.List
 	Filters   []filter
 	pager
 }
@@ -48,7 +48,7 @@ func processesOf(instances []fleet.Instance) (rows []process) {
 
 func (c *console) fleet(r *request) (view, error) {
 	list, err := c.Security.ListFleet(r.Context(), r.who)
-	t := fleetTable{List: list, Attention: attentionOf(list, true), pager: pagerOf(r, "fleet")}
+	t := fleetTable{List: list, Attention: withoutLinksTo("fleet", c.assess(finding.Facts{Fleet: list}).Findings), pager: pagerOf(r, "fleet")}
 	show := r.FormValue("show")
 	rows := slices.DeleteFunc(slices.Clone(list.Instances), func(i fleet.Instance) bool {
 		return show != "" && show != i.Kind && show != i.State || !strings.Contains(strings.Join([]string{i.ID, i.Account, i.Service, i.Host}, " "), t.Text)
@@ -64,32 +64,6 @@ func (c *console) fleet(r *request) (view, error) {
 	})
 	t.Filters = []filter{t.filter("", "All"), t.filter(fleet.Guard, "Guards"), t.filter(fleet.Proxy, "Proxies"), t.filter(fleet.Lost, "Lost")}
 	return view{"fleet", "Fleet", t}, err
-}
-
-func attentionOf(list fleet.List, withNotes bool) (all []attention) {
-	for _, f := range list.Findings {
-		a := attention{Severity: severityCritical, Text: capital(f.Text) + "."}
-		if f.Remedy.Command != "" {
-			a.Text, a.Command = capital(f.Text)+":", remedy.Spelled(f.Remedy).String()
-		}
-		if f.Note {
-			a.Severity = severityNotice
-		}
-		if withNotes || !f.Note {
-			all = append(all, a)
-		}
-	}
-	return bySeverity(all)
-}
-
-func (c *console) aboutFleet(r *request, data *overviewData) error {
-	list, err := c.Security.ListFleet(r.Context(), r.who)
-	found := attentionOf(list, false)
-	if len(found) > pageSize {
-		found = append(found[:pageSize], attention{Text: "Further guards and proxies need attention too.", Link: "fleet", Button: "Review"})
-	}
-	data.Attention, data.explained = append(data.Attention, found...), list.Warned
-	return err
 }
 
 func (c *console) askForget(r *request) (question, error) {

@@ -17,8 +17,8 @@ func TestAServiceIsNotShownAsEnforcedUntilSomethingAsksAboutIt(t *testing.T) {
 				s.kim.expect(200, badge+"</span>")(s.kim.open(page))
 			}
 		}
-		shows(`"badge warn">no request seen`)
-		s.kim.expect(200, "1 service has no guard and no known call")(s.kim.open(""))
+		shows(`"badge warning">no request seen`)
+		s.kim.expect(200, "shop/orders has seen no request")(s.kim.open(""))
 		s.call(s.web, "GET", "/orders", 200)
 		shows(`"badge on">enforced`)
 

@@ -25,7 +25,7 @@ func TestTheConsoleWarnsOfAPreviousSecretAndNeverCallsItsAccountUnused(t *testin
 		n.Do("GET", "/_security/_authenticate", "", nodetest.Bearer(old))
 		testkit.Eventually(t, "the warning on the overview", func() bool {
 			_, overview := ann.open("")
-			return strings.Contains(overview, "1 token is still used with its previous secret")
+			return strings.Contains(overview, "is still in use (last used in the hour from")
 		})
 		ann.expect(200, "previous secret in use")(ann.open("tokens?show=previous"))
 		ann.expect(200, "still in use. Rotating again revokes it")(ann.open("rotate-token?account=apps/ci&token=build"))

@@ -10,7 +10,6 @@ import (
 
 	"jeton/internal/resource"
 	"jeton/security"
-	"jeton/security/service"
 )
 
 // pendingNotice returns what the page says after a revocation that may not hold yet at some services.
@@ -50,31 +49,4 @@ func (c *console) confirmEarlier(r *request, form string) (notice string) {
 		return " Warning: the cluster has not confirmed that earlier revocations hold everywhere. Send the form again."
 	}
 	return ""
-}
-
-// aboutOutages returns what needs attention among the outage times of services, apart from the warnings that the
-// findings of the fleet explain.
-func aboutOutages(outages []service.Outage, explained []string, now time.Time) (list []attention) {
-	for _, o := range outages {
-		if _, named := slices.BinarySearch(explained, o.Service); named && (o.Service == "*" || o.NodeUntil == 0) {
-			continue
-		}
-		a := attention{Link: "service?service=" + o.Service, Button: "Review"}
-		switch until := max(o.NodeUntil, o.GuardUntil); {
-		case len(list) == pageSize:
-			return append(list, attention{Text: "The outage times of further services need attention too."})
-		case until != 0 && o.Service == "*":
-			a = attention{Severity: severityCritical, Text: "Revocations warn, because a guard or a node that this cluster does not know may run on an outage time, as after a recovery " +
-				"or a restore into a new cluster. That ends " + distance(now, time.UnixMilli(until)) + "."}
-		case until != 0:
-			a.Severity = severityCritical
-			a.Text = o.Service + " may run on its outage time, because a node or one of its guards is unreachable. That time ends " + distance(now, time.UnixMilli(until)) + "."
-		case o.NoEffect:
-			a.Text = "The outage time of " + o.Service + " has no effect, because auth.consistency is quorum."
-		default:
-			continue
-		}
-		list = append(list, a)
-	}
-	return list
 }

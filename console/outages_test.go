@@ -17,7 +17,7 @@ func TestARevocationWarnsAboutAGuardThatHasVanished(t *testing.T) {
 		mustPut(t, s.Node, "/_security/service/shop/orders", `{"roles":[]}`)
 		own := nodetest.Bearer(newToken(t, s.Node, "shop/orders", "t", ""))
 		s.kim.expect(200, "outage time 1h")(s.kim.open("services"))
-		if _, page := s.kim.open(""); strings.Contains(page, "may run on its outage time") {
+		if _, page := s.kim.open(""); strings.Contains(page, "may admit revoked callers") {
 			t.Errorf("without a guard, the overview is\n%s", page)
 		}
 
@@ -42,7 +42,7 @@ func TestARevocationWarnsAboutAGuardThatHasVanished(t *testing.T) {
 		if _, page := s.kim.send("delete-service", "service=shop/other"); strings.Contains(page, "Warning:") {
 			t.Errorf("another service's form warns:\n%s", page)
 		}
-		s.kim.expect(200, "shop/orders may run on its outage time")(s.kim.open(ordersPage))
+		s.kim.expect(200, "A lost guard may admit revoked callers")(s.kim.open(ordersPage))
 		s.kim.expect(200, "about the guard of shop/orders")(s.kim.open(""))
 		s.kim.reads("", "Needs attention Critical", "about the guard of shop/orders")
 

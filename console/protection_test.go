@@ -10,7 +10,7 @@ func TestAnOpenServiceIsShownAsUnprotected(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		kim := newShop(t, `{"public":["/"]}`).kim
-		kim.expect(200, "1 service has only public paths, so it is not protected")(kim.open(""))
+		kim.expect(200, "shop/orders has only public paths")(kim.open(""))
 		kim.expect(200, "public, not protected")(kim.open("services?show=observed"))
 		kim.expect(200, "this service is not protected")(kim.open(ordersPage))
 	})

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"jeton/internal/finding"
 	"jeton/internal/reason"
 	"jeton/internal/remedy"
 	"jeton/internal/text/safetext"
@@ -72,6 +73,7 @@ func parseLayout(now func() time.Time) *template.Template {
 			return "this hour"
 		},
 		"utc":          func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") },
+		"opening":      opening,
 		"soon":         func(ms int64) bool { return ms != 0 && time.UnixMilli(ms).Sub(now()) < soon },
 		"past":         func(ms int64) bool { return ms != 0 && !time.UnixMilli(ms).After(now()) },
 		"join":         strings.Join,
@@ -146,7 +148,7 @@ func metadataOf[T json.RawMessage | map[string]any](metadata T) map[string]strin
 }
 
 // soon is how long before its expiry something is marked.
-const soon = 7 * 24 * time.Hour
+const soon = finding.Soon
 
 // distance describes a time as people say it: 3 h ago, in 5 d.
 func distance(now, t time.Time) string {

@@ -57,16 +57,9 @@ func readAudience(r *request, body resource.Body) error {
 
 func (c *console) aboutRoleMappings(r *request, data *overviewData) error {
 	mappings, err := c.Security.Records(r.Context(), r.who, resource.RoleMappings, nil)
-	open, doubtful := 0, 0
+	data.facts.RoleMappings = map[string]*rolemapping.Mapping{}
 	for _, m := range mappings {
-		if mapping := m.Settings.(*rolemapping.Mapping); mapping.MatchesEverybody() {
-			open++
-		} else if mapping.Warnings() != nil {
-			doubtful++
-		}
+		data.facts.RoleMappings[m.Name] = m.Settings.(*rolemapping.Mapping)
 	}
-	const everybody = " everybody who can sign in at the provider"
-	data.review(severityCritical, open, "role mapping", "matches"+everybody, "match"+everybody, "role-mappings")
-	data.review(severityWarning, doubtful, "role mapping", "has a warning", "have warnings", "role-mappings")
 	return err
 }

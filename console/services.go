@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"jeton/internal/finding"
 	"jeton/internal/person"
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
@@ -25,37 +26,49 @@ type serviceRow struct {
 	service.Traffic
 	Description string
 	Rules       int
-	Open        bool // all paths are public
-	Unasked     bool // it has neither a guard nor a known call, so perhaps nothing enforces its rules
+	Unprotected bool
 	Outage      string
+	Verdict     finding.Verdict
 }
 
-// serviceRows returns the services that the caller may see, in the order of their names, and their guards.
-func (c *console) serviceRows(r *request) (rows []serviceRow, _ service.Coverage, _ service.Guards, _ error) {
+// serviceRows returns the services that the caller may see, in the order of their names, and adds their facts.
+func (c *console) serviceRows(r *request, facts *finding.Facts) (rows []serviceRow, _ error) {
 	count, records, err := c.Security.RecordsSeq(r.Context(), r.who, resource.Services, nil)
 	if err != nil {
-		return nil, service.Coverage{}, service.Guards{}, err
+		return nil, err
 	}
-	awaitGuards := c.askForGuards(r)
-	var summary service.Summary
-	if count > 0 {
-		summary, err = c.Security.CallSummary(r.Context(), r.who)
-	}
-	guards, guardsErr := awaitGuards()
-	traffic, guarded := map[string]service.Traffic{}, map[string]bool{}
-	for _, t := range summary.Services {
+	err = c.readActivity(r, facts, count > 0)
+	traffic := map[string]service.Traffic{}
+	for _, t := range facts.Calls.Services {
 		traffic[t.Service] = t
-	}
-	for _, g := range guards.Guards {
-		guarded[g.Service] = true
 	}
 	for rec := range records {
 		if t, exists := traffic[rec.Name]; exists {
 			s := rec.Settings.(*service.Service)
-			rows = append(rows, serviceRow{t, s.Description, len(s.Allow), servicelint.OpenPath(*s) != "", t.LastSeen == 0 && !guarded[rec.Name], s.Outage})
+			facts.Services = append(facts.Services, finding.ServiceOf(rec.Name, *s))
+			rows = append(rows, serviceRow{Traffic: t, Description: s.Description, Rules: len(s.Allow), Unprotected: servicelint.Unprotected(*s), Outage: s.Outage})
 		}
 	}
-	return rows, summary.Coverage, guards, cmp.Or(err, guardsErr)
+	return rows, err
+}
+
+// readActivity adds the guards and the fleet to the facts, and the calls if there are services.
+func (c *console) readActivity(r *request, facts *finding.Facts, hasServices bool) error {
+	var asking sync.WaitGroup
+	var callsErr, guardsErr, fleetErr error
+	if hasServices {
+		asking.Go(func() { facts.Calls, callsErr = c.Security.CallSummary(r.Context(), r.who) })
+	}
+	asking.Go(func() { facts.Guards, guardsErr = c.Security.ListGuards(r.Context(), r.who) })
+	asking.Go(func() { facts.Fleet, fleetErr = c.Security.ListFleet(r.Context(), r.who) })
+	asking.Wait()
+	return cmp.Or(callsErr, guardsErr, fleetErr)
+}
+
+func setVerdicts(rows []serviceRow, report finding.Report) {
+	for i := range rows {
+		rows[i].Verdict = report.Services[rows[i].Service]
+	}
 }
 
 // serviceTable is a page of the list of services.
@@ -68,13 +81,19 @@ type serviceTable struct {
 }
 
 func (c *console) services(r *request) (view, error) {
-	rows, coverage, _, err := c.serviceRows(r)
-	data, show := serviceTable{Coverage: coverage, Record: serviceEditor.blank(), pager: pagerOf(r, "services")}, r.FormValue("show")
+	var facts finding.Facts
+	rows, err := c.serviceRows(r, &facts)
+	setVerdicts(rows, c.assess(facts))
+	data, show := serviceTable{Coverage: facts.Calls.Coverage, Record: serviceEditor.blank(), pager: pagerOf(r, "services")}, r.FormValue("show")
 	rows = slices.DeleteFunc(rows, func(s serviceRow) bool {
-		return !strings.Contains(s.Service, data.Text) || show == "observed" && s.Mode != service.Observe && !s.Open ||
-			show == "refusing" && !s.RefusesAccounts || show == "unasked" && !s.Unasked
+		return !strings.Contains(s.Service, data.Text) || show == "observed" && !s.Unprotected ||
+			show == "refusing" && !s.RefusesAccounts && s.Verdict.State != finding.Refusing || show == "unasked" && s.Verdict.State != finding.Unasked
 	})
+	if r.FormValue("sort") == "" {
+		data.column = "state"
+	}
 	data.Rows = pageOf(&data.pager, rows, orders[serviceRow]{
+		"state":   func(a, b serviceRow) int { return a.Verdict.Severity.Compare(b.Verdict.Severity) },
 		"allowed": by(func(s serviceRow) int64 { return s.Allowed }),
 		"refused": by(func(s serviceRow) int64 { return s.Refused }),
 		"used":    by(func(s serviceRow) int64 { return s.LastSeen }),
@@ -88,7 +107,8 @@ type servicePage struct {
 	Record   record
 	Settings *service.Service
 	Warnings []string
-	Open     bool // all paths are public
+	Verdict  finding.Verdict
+	Findings finding.List
 	Coverage service.Coverage
 	Unused   map[string]bool // rules
 	Guards   service.Guards
@@ -105,9 +125,6 @@ type servicePage struct {
 	Explanation *service.Explanation
 }
 
-// Mode lets the page share a template with the rows of the list.
-func (p servicePage) Mode() string { return p.Settings.Mode }
-
 // ListenFlags returns the flags with which the suggested guard accepts the service's callers.
 func (p servicePage) ListenFlags() string {
 	if u, err := url.Parse(p.Settings.URL); err == nil && p.Settings.TLS == service.AutoTLS {
@@ -119,9 +136,6 @@ func (p servicePage) ListenFlags() string {
 // IsPerson reports whether a caller is an SSO user.
 func (servicePage) IsPerson(caller string) bool { return person.IsPrincipal(caller) }
 
-// Unasked reports whether the service has neither a guard nor a known call.
-func (p servicePage) Unasked() bool { return !p.Called && len(p.Guards.Guards) == 0 }
-
 func (c *console) service(r *request) (view, error) {
 	data, err := c.servicePage(r)
 	return view{"service", data.Record.Name, data}, err
@@ -132,23 +146,26 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 	if err != nil {
 		return servicePage{}, err
 	}
-	awaitGuards := c.askForGuards(r)
+	awaitFacts := inBackground(func() (facts finding.Facts, err error) {
+		facts.Services = []finding.Service{finding.ServiceOf(rec.Name, *rec.Settings.(*service.Service))}
+		err = c.readActivity(r, &facts, true)
+		return facts, err
+	})
 	awaitHour := inBackground(func() (service.Hour, error) { return c.Security.LastHour(r.Context(), r.who, rec.Name) })
 	found, calls, err := c.Security.CallersSeq(r.Context(), r.who, rec.Name)
-	guards, guardsErr := awaitGuards()
+	facts, factsErr := awaitFacts()
 	hour, hourErr := awaitHour()
-	if err = cmp.Or(err, guardsErr, hourErr); err != nil {
+	if err = cmp.Or(err, factsErr, hourErr); err != nil {
 		return servicePage{}, err
 	}
-	guards.Guards = slices.DeleteFunc(guards.Guards, func(g service.Guard) bool { return g.Service != rec.Name })
+	facts.KeepGuardsOf(rec.Name)
+	report := c.assess(facts)
 	data := servicePage{
 		Record: rec, Settings: rec.Settings.(*service.Service), Coverage: found.Coverage, Unused: map[string]bool{},
-		NodeURL: c.URL, Guards: guards, Hour: lastHourOf(hour, rec.Created), Callers: callersPage(pagerOf(r, "service", "service"), calls),
+		NodeURL: c.URL, Guards: facts.Guards, Hour: lastHourOf(hour, rec.Created), Callers: callersPage(pagerOf(r, "service", "service"), calls),
 	}
-	data.Warnings, data.Open = servicelint.Warnings(*data.Settings), servicelint.OpenPath(*data.Settings) != ""
-	for _, a := range aboutOutages(slices.DeleteFunc(slices.Clone(guards.Outages), func(o service.Outage) bool { return o.Service != rec.Name }), nil, c.Now()) {
-		data.Warnings = append(data.Warnings, strings.TrimSuffix(a.Text, "."))
-	}
+	data.Warnings = servicelint.Warnings(*data.Settings)
+	data.Verdict, data.Findings = report.Services[rec.Name], report.Findings.About(rec.Name)
 	for _, rule := range found.UnusedRules {
 		data.Unused[rule] = true
 	}
@@ -188,10 +205,6 @@ func inBackground[T any](ask func() (T, error)) (await func() (T, error)) {
 	await = sync.OnceValues(ask)
 	go func() { _, _ = await() }() // the page gets the result from its own call
 	return await
-}
-
-func (c *console) askForGuards(r *request) (await func() (service.Guards, error)) {
-	return inBackground(func() (service.Guards, error) { return c.Security.ListGuards(r.Context(), r.who) })
 }
 
 func (c *console) explainRequest(r *request) (done, error) {

@@ -111,10 +111,10 @@ func TestAnOwnerAdmitsARefusedAccountWithOneClick(t *testing.T) {
 		s.call(s.report, "GET", "/orders/7", 403)
 		s.call(s.report, "GET", "/invoices", 403)
 		s.call("unknown", "GET", "/orders", 401)
-		kim.expect(200, "1 service was called this week by an account without a rule")(kim.open(""))
-		s.ann.expect(200, "1 service is only observed")(s.ann.open(""))
+		kim.expect(200, "shop/orders refuses calls of billing/report")(kim.open(""))
+		s.ann.expect(200, "billing/secret is only observed")(s.ann.open(""))
 		kim.expect(200, `"Refused" class="number bad">3<`)(kim.open("services?show=refusing"))
-		if pages := kim.crawl(); strings.Contains(pages, "billing/secret") || strings.Contains(pages, "1 service is only observed") {
+		if pages := kim.crawl(); strings.Contains(pages, "billing/secret") || strings.Contains(pages, "are only observed") {
 			t.Errorf("the team sees %s", pages)
 		}
 		status, page := kim.open(ordersPage)
@@ -130,7 +130,7 @@ func TestAnOwnerAdmitsARefusedAccountWithOneClick(t *testing.T) {
 		s.stores(`"billing-report-2":{"accounts":["billing/report"],"methods":["GET"],"paths":["/invoices","/orders"]}`)
 		s.call(s.report, "GET", "/orders/7", 200)
 		s.call(s.web, "POST", "/cart", 200)
-		if pages := kim.crawl(); strings.Contains(pages, "admit-to-service") || strings.Contains(pages, "without a rule") {
+		if pages := kim.crawl(); strings.Contains(pages, "admit-to-service") || strings.Contains(pages, "without a rule") || strings.Contains(pages, "refuses calls") {
 			t.Errorf("the account still counts as refused: %s", pages)
 		}
 		kim.expect(200, "[billing-report-2] admits")(kim.send("explain-service", "service=shop/orders", "account=billing/report", "method=get", "path=/orders"))

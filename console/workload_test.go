@@ -56,7 +56,7 @@ func TestAWorkloadIsTrustedExplainedAndShutOut(t *testing.T) {
 			t.Errorf("the refused form has lost the CA: %s", page)
 		}
 		issuerSays("Fetch failed")
-		ann.expect(200, "Issuer github: There are no keys")(ann.open(""))
+		ann.expect(200, "Issuer github has no usable keys")(ann.open(""))
 		github.SetDown(false)
 		ann.expect(200, "The keys of github were fetched.")(ann.send("refresh-issuer", "issuer=github"))
 		issuerSays(">fresh<")

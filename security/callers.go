@@ -176,7 +176,11 @@ func (s *Service) CallSummary(ctx context.Context, who Identity) (service.Summar
 	if err != nil {
 		return service.Summary{}, err
 	}
-	return report.Summary(visible.has, s.policiesIn(report.State)), nil
+	summary := report.Summary(visible.has, s.policiesIn(report.State))
+	if summary.MissingNodes == nil { // otherwise the request would wait for those nodes again
+		s.addRates(ctx, summary.Refusals)
+	}
+	return summary, nil
 }
 
 func (v visible) services(state *fsm.State) (names []string) {

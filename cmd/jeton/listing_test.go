@@ -41,7 +41,7 @@ func TestAListMayBeLongerThanAnyOtherResponse(t *testing.T) {
 		}
 	}
 	o := a.run(t, "status")
-	for _, want := range []string{"not used for 90d: 10001;", "expire within 30 days: 10001, of which the next 1000 are shown", "\na/b/n00999 "} {
+	for _, want := range []string{"not used for 90d: 10001\n", "expire within 30 days: 10001, of which the next 1000 are shown", "\na/b/n00999 "} {
 		if !strings.Contains(o.stdout, want) {
 			t.Errorf("status lacks %q: %.500s", want, o.stdout)
 		}
@@ -58,7 +58,7 @@ func TestAListThatIsCutOffIsNoSuccess(t *testing.T) {
 	})
 	a.run(t, "token", "list", "-o", "json").expect(t, exitFailed, "", "is not the expected JSON")
 	a.run(t, "token", "inspect", "elastic/fleet-server").expect(t, exitFailed, "", "are incomplete")
-	if o := a.run(t, "status"); !strings.Contains(o.stdout, "some may be unused or about to expire") || !strings.Contains(o.stdout, "a/b/first") {
+	if o := a.run(t, "status"); !strings.Contains(o.stdout, "the tokens were not checked") || !strings.Contains(o.stdout, "a/b/first") {
 		t.Errorf("status: %+v", o)
 	}
 }

@@ -16,7 +16,7 @@ func TestStatusCountsGuardsAndNamesThoseWithoutALease(t *testing.T) {
 		cluster := nodetest.Start(t, 1)
 		w := newOwner(operatorAt(t, cluster.Nodes[0]), "shop/orders")
 		w.must("service", "create", "shop/orders")
-		if status := w.must("status"); strings.Contains(status, "guard") {
+		if status := w.must("status"); strings.Contains(status, "guards") {
 			t.Errorf("without guards, the status is\n%s", status)
 		}
 		send := func(message string) nodetest.Answer {
@@ -30,7 +30,7 @@ func TestStatusCountsGuardsAndNamesThoseWithoutALease(t *testing.T) {
 		send(`{` + working + `}`)
 		w.prints(w.do("status -o json"), exitOK, `"total": 2`, `"with_lease": 1`)
 		w.says(exitOK, []string{"status"}, "\nguards that hold a lease: 1 of 2\n",
-			`guards without a lease, which ask a node about every request: "idle\x1b[2J" of shop/orders at node0; check that they run`)
+			`guards without a lease, which ask a node about every request: "idle\x1b[2J" of shop/orders at node0`, `check that they run`)
 		send(`{` + working + `,"end":true}`)
 		send(`{` + idle + `,"end":true}`)
 
@@ -38,6 +38,6 @@ func TestStatusCountsGuardsAndNamesThoseWithoutALease(t *testing.T) {
 		send(`{` + open("hanging") + `}`)
 		w.must("service", "create", "shop/orders", "--replace", "--rule", "web: accounts=shop/web")
 		open("next")
-		w.says(exitOK, []string{"status"}, `has delayed revocations: "next" of shop/orders at node0; the node's log names that guard`)
+		w.says(exitOK, []string{"status"}, `has delayed revocations: "next" of shop/orders at node0`, `the node's log names that guard`)
 	})
 }

@@ -20,6 +20,7 @@ var copiedTypes = []struct{ file, names string }{
 	{"internal/remedy/responses.go", "LeftBehind LeftCredential Command=Remedy"},
 	{"internal/fleet/responses.go", "List=Fleet Instance Finding=FleetFinding ForgetResult"},
 	{"internal/filecompare/responses.go", "FileComparison FileEntry"},
+	{"security/service/refusal.go", "Refusal=RecentRefusal"},
 	{"security/token/finding.go", "Finding Kind=TokenKind"},
 	{"security/keyfile/key.go", "Request=ImportRequest Key=ImportKey Result=ImportResult Problem=ImportProblem"},
 }

@@ -52,7 +52,7 @@ GET /_jeton/calls/apps/worker
 GET /_jeton/calls
 --- 200
 
-{"since":1767222000000,"complete":false,"missing_nodes":["node3"],"services":[{"service":"shop/orders","mode":"observe","allowed":1,"refused":2,"last_seen":1767222000000}]}
+{"since":1767222000000,"complete":false,"missing_nodes":["node3"],"services":[{"service":"shop/orders","mode":"observe","allowed":1,"refused":2,"last_seen":1767222000000}],"refusals":[]}
 
 === the plan of deleting the service
 POST /_jeton/config/_check

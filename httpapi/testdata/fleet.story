@@ -22,7 +22,7 @@ Content-Type: application/json
 GET /_jeton/fleet
 --- 200
 
-{"instances":[{"id":"k3v7q2m5xw4a","kind":"guard","state":"lost","account":"apps/api","service":"apps/api","host":"api1:8000","last_contact":1767222000000,"outage_until":1767225600000},{"id":"idvblz7nnace","kind":"proxy","state":"connected","account":"apps/worker","service":"apps/api","host":"worker-1:8001","address":"127.0.0.1","version":"1.0.0","last_contact":…,"trusts":"other"}],"complete":false,"complete_since":…,"findings":[{"text":"revocations warn for another 1h0m0s about the guard of apps/api on api1:8000 (last contact 0s ago); reconnect it if it is partitioned; if that process is dead, even if you have started a new one, declare that with","remedy":{"command":"jeton fleet forget","operands":["k3v7q2m5xw4a"]}}],"warned_services":["apps/api"]}
+{"instances":[{"id":"k3v7q2m5xw4a","kind":"guard","state":"lost","account":"apps/api","service":"apps/api","host":"api1:8000","last_contact":1767222000000,"outage_until":1767225600000},{"id":"idvblz7nnace","kind":"proxy","state":"connected","account":"apps/worker","service":"apps/api","host":"worker-1:8001","address":"127.0.0.1","version":"1.0.0","last_contact":…,"trusts":"other"}],"complete":false,"complete_since":…,"findings":[{"title":"a lost guard may admit revoked callers","service":"apps/api","text":"revocations warn for another 1h0m0s about the guard of apps/api on api1:8000 (last contact 0s ago); reconnect it if it is partitioned; if that process is dead, even if you have started a new one, declare that with","remedy":{"command":"jeton fleet forget","operands":["k3v7q2m5xw4a"]}}],"warned_services":["apps/api"]}
 
 === the guard is declared dead
 POST /_jeton/fleet/k3v7q2m5xw4a/_forget

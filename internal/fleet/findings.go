@@ -15,6 +15,9 @@ const (
 	maxNamed, maxOfNamespace = 10, 10
 
 	forgetCommand, listCommand = "jeton fleet forget", "jeton fleet list"
+
+	// Dismissal ends the text of a finding whose command silences the finding, and repairs nothing.
+	Dismissal = "if the service no longer needs it, declare it dead with"
 )
 
 // findings says what to do about a list. Instances of one account that have the same trouble share a finding.
@@ -47,7 +50,11 @@ func findings(list List, now time.Time) []Finding {
 		namespace := namespaceOf(t.account)
 		switch count[namespace]++; {
 		case count[namespace] <= maxOfNamespace || namespace == "":
-			all = append(all, findingAbout(t.what, groups[t], list.MissingNodes, now))
+			f := findingAbout(t.what, groups[t], list.MissingNodes, now)
+			if t.kind == Guard {
+				f.Service = groups[t][0].Service
+			}
+			all = append(all, f)
 		case count[namespace] == maxOfNamespace+1:
 			all = append(all, Finding{Text: "further guards or proxies of " + namespace + " need attention; see", Remedy: command(listCommand, namespace+"/*")})
 		}
@@ -61,7 +68,7 @@ func lacking(what, ifEnrolled string, instances []Instance) []Finding {
 		return nil
 	}
 	text := "guards and proxies that lack " + what + ": " + some(instances, Name) + "; " + ifEnrolled + "; on other machines, replace the CA file with the output of"
-	return []Finding{{Text: text, Remedy: command("jeton node ca")}}
+	return []Finding{{Title: "guards or proxies lack a CA", Text: text, Remedy: command("jeton node ca")}}
 }
 
 // The troubles besides an Instance's Problem.
@@ -89,6 +96,7 @@ func troublesOf(i Instance) []string {
 func findingAbout(trouble string, group []Instance, missingNodes []string, now time.Time) Finding {
 	first := group[0]
 	who, forget := some(group, Name), command(forgetCommand)
+	process := "a " + first.Kind + " of " + first.Account
 	var until int64
 	for _, i := range group[:min(len(group), maxNamed)] {
 		until, forget.Operands = max(until, i.OutageUntil), append(forget.Operands, i.ID)
@@ -102,37 +110,43 @@ func findingAbout(trouble string, group []Instance, missingNodes []string, now t
 	}
 	switch {
 	case first.Kind == Guard && missingNodes != nil && (trouble == unguarded || trouble == warning || trouble == unreleased):
-		return Finding{Text: "no node that responds is in contact with " + some(group, seen) + "; first start or remove " + strings.Join(missingNodes, ", ")}
+		return Finding{Title: "a guard of " + first.Service + " may be lost",
+			Text: "no node that responds is in contact with " + some(group, seen) + "; first start or remove " + strings.Join(missingNodes, ", ")}
 	case trouble == unguarded:
 		text := "the service " + first.Service + " has no guard, because " + seen(first) + " vanished without shutting down"
 		if until != 0 && first.State == Lost {
 			text += ", and revocations warn about it for another " + left
 		}
-		return Finding{Text: text + "; start it, or read in its log why no node accepts it; if the service no longer needs it, declare it dead with", Remedy: forget}
+		return Finding{Title: first.Service + " has no guard", Text: text + "; start it, or read in its log why no node accepts it; " + Dismissal, Remedy: forget}
 	case trouble == Forgotten:
 		declared := func(i Instance) string { return Name(i) + " by " + i.ForgottenBy }
-		return Finding{Note: true, Text: "for another " + left + ", revocations hold only if these are really dead, as declared: " + some(group, declared)}
+		return Finding{Title: "declared dead", Note: true, Text: "for another " + left + ", revocations hold only if these are really dead, as declared: " + some(group, declared)}
 	case first.Kind == Cluster:
-		return Finding{Remedy: forget, Text: "revocations warn for another " + left + ", because after a recovery or a restore into a new cluster, guards and nodes " +
-			"of the previous cluster may still admit callers; once you have stopped or reconnected all of them, declare that with"}
+		return Finding{Title: "the previous cluster may still admit callers", Remedy: forget,
+			Text: "revocations warn for another " + left + ", because after a recovery or a restore into a new cluster, guards and nodes " +
+				"of the previous cluster may still admit callers; once you have stopped or reconnected all of them, declare that with"}
 	case trouble == warning:
-		return Finding{Remedy: forget, Text: "revocations warn for another " + left + " about " + some(group, seen) +
-			"; reconnect it if it is partitioned; if that process is dead, even if you have started a new one, declare that with"}
+		return Finding{Title: "a lost " + first.Kind + " may admit revoked callers", Remedy: forget,
+			Text: "revocations warn for another " + left + " about " + some(group, seen) +
+				"; reconnect it if it is partitioned; if that process is dead, even if you have started a new one, declare that with"}
 	case trouble == unreleased:
-		return Finding{Remedy: forget, Text: "revocations warn for another " + left + " about " + some(group, seen) +
-			"; if this persists, restart that guard so that it cannot rely on the session, and then declare the session dead with"}
+		return Finding{Title: "an earlier session may admit revoked callers", Remedy: forget,
+			Text: "revocations warn for another " + left + " about " + some(group, seen) +
+				"; if this persists, restart that guard so that it cannot rely on the session, and then declare the session dead with"}
 	case trouble == NotAdmitted:
-		return Finding{Remedy: command("jeton service show", first.Service), Text: who + " cannot call " + first.Service +
-			", which does not exist, has no usable url, or has no rule for that account; its owner can check that with"}
+		return Finding{Title: first.Account + " cannot call " + first.Service, Remedy: command("jeton service show", first.Service),
+			Text: who + " cannot call " + first.Service +
+				", which does not exist, has no usable url, or has no rule for that account; its owner can check that with"}
 	case trouble == NoCertificate:
-		return Finding{Text: who + " cannot get a new certificate, and callers refuse a guard without a valid certificate; its log says what to do"}
+		return Finding{Title: process + " gets no certificate",
+			Text: who + " cannot get a new certificate, and callers refuse a guard without a valid certificate; its log says what to do"}
 	case trouble == NoAutoTLS:
-		return Finding{Text: "the service has tls: auto, so callers will refuse " + who +
+		return Finding{Title: process + " lacks --tls auto", Text: "the service has tls: auto, so callers will refuse " + who +
 			"; restart that guard with --tls auto and a release that has this flag, or stop it once it gets no more calls"}
 	case trouble == NotRenewing:
-		return Finding{Text: who + " cannot renew its token, and will fail when that expires; its log says what to do"}
+		return Finding{Title: process + " is not renewing", Text: who + " cannot renew its token, and will fail when that expires; its log says what to do"}
 	}
-	return Finding{Text: who + " does not work for " + first.Service + "; its log says why"}
+	return Finding{Title: process + " fails", Text: who + " does not work for " + first.Service + "; its log says why"}
 }
 
 // Name returns a phrase such as "the guard of shop/orders on web1:8000".

@@ -52,7 +52,7 @@ func (k *Keeper) List(ctx context.Context, scope Scope, exposures func(state *fs
 	slices.SortFunc(b.Instances, func(x, y Instance) int {
 		return cmp.Or(cmp.Compare(x.Account, y.Account), cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Service, y.Service), cmp.Compare(x.Host, y.Host), cmp.Compare(x.ID, y.ID))
 	})
-	b.Findings = findings(b.List, b.now)
+	b.Findings = findings(b.withHiddenProblems(), b.now)
 	for _, i := range b.Instances {
 		if i.State == Lost && i.OutageUntil != 0 {
 			b.Warned = append(b.Warned, cmp.Or(i.Service, outage.Others))
@@ -70,6 +70,19 @@ type builder struct {
 	current   string // the fingerprint of the CA
 	processes map[string]*Process
 	gone      map[string]*Instance // those that the replicated state knows to be lost, by their ids
+}
+
+// withHiddenProblems returns the list with a second row for each instance whose Problem hides that it is not renewing.
+func (b *builder) withHiddenProblems() List {
+	list := b.List
+	list.Instances = slices.Clip(list.Instances)
+	for _, i := range b.Instances {
+		if p := b.processes[i.ID]; p != nil && p.Problem == NotRenewing && i.Problem != "" && i.Problem != NotRenewing {
+			i.Problem = NotRenewing
+			list.Instances = append(list.Instances, i)
+		}
+	}
+	return list
 }
 
 func (b *builder) addCoverage(responses []Response) {

@@ -56,9 +56,11 @@ type Instance struct {
 
 // Finding is a sentence about the fleet that says what to do.
 type Finding struct {
-	Text   string         `json:"text"`
-	Remedy remedy.Command `json:"remedy,omitzero"` // completes the sentence
-	Note   bool           `json:"note,omitempty"`  // it needs no attention
+	Title   string         `json:"title,omitempty"`
+	Service string         `json:"service,omitempty"` // whose guards it is about
+	Text    string         `json:"text"`
+	Remedy  remedy.Command `json:"remedy,omitzero"` // completes the sentence
+	Note    bool           `json:"note,omitempty"`  // it needs no attention
 }
 
 // ForgetResult is the response of POST /_jeton/fleet/{id}/_forget.

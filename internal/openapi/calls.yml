@@ -70,6 +70,22 @@ components:
               allowed: {type: integer, format: int64}
               refused: {type: integer, format: int64}
               last_seen: {$ref: UnixMillis}
+        refusals:
+          type: array
+          description: The calls of known callers that enforced services have refused in the last 24 hours, by service and reason.
+          items:
+            type: object
+            required: [service, reason, accounts, last_seen]
+            properties:
+              service: {type: string}
+              reason: {type: string}
+              accounts: {$ref: Strings, description: "Up to ten callers, the latest first."}
+              unproven: {type: boolean, description: The credentials only claim to belong to these accounts.}
+              method: {type: string}
+              path: {type: string}
+              last_seen: {$ref: UnixMillis}
+              new_rule: {type: string, description: An unused name for a rule that would admit the latest call.}
+              recent: {type: integer, format: int64, description: "All refusals for this reason in the last five minutes, if they were counted."}
     Calls:
       type: object
       required: [outcome, count, last_seen, days]

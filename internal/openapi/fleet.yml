@@ -78,6 +78,8 @@ components:
             type: object
             required: [text]
             properties:
+              title: {type: string}
+              service: {type: string, description: The service whose guards the finding is about.}
               text: {type: string}
               remedy: {$ref: CommandLine, description: The command that completes the text.}
               note: {type: boolean, description: It needs no attention.}

@@ -123,7 +123,7 @@ func TestFortyServicesMakeCompactPages(t *testing.T) {
 		b.illustrate(c, "console-service", orders, 900)
 		b.illustrate(c, "console-tokens", "tokens", 800)
 		b.illustrate(c, "console-audit", "audit", 745)
-		b.illustrate(c, "callers", orders, 656)
+		b.illustrate(c, "callers", orders, 704)
 	}
 }
 

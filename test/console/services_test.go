@@ -41,7 +41,7 @@ func TestATeamTakesAServiceFromObservingToEnforcing(t *testing.T) {
 	b, c := openBrowser(t), newCompany(t)
 	export := c.addServices(t)
 	b.signIn(c.node)
-	b.sees("1 service is only observed")
+	b.sees("is only observed")
 	b.check("services-overview")
 	b.open(c.node.URL() + "/_console/account?account=shop/checkout")
 	b.sees("Did call")

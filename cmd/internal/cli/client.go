@@ -101,7 +101,7 @@ func (c *Client) RoundTrip(req *http.Request) (response *http.Response, err erro
 // Command returns a command for copying that reaches the same cluster as this client.
 func (c *Client) Command(command, flags string, operands ...string) string {
 	own := c.flags
-	if rest, ok := strings.CutPrefix(own, "--url "); ok && command == "jeton service create" {
+	if rest, ok := strings.CutPrefix(own, "--url "); ok && (command == "jeton service create" || command == "jeton service update") {
 		own = "--node-url " + rest
 	}
 	return remedy.Spelled(remedy.Command{Command: command, Flags: strings.TrimSpace(flags + " " + own), Operands: operands}).String()

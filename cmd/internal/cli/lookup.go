@@ -86,8 +86,6 @@ func (c *Client) Role(ctx context.Context, name string) (json.RawMessage, error)
 // IsNotFound reports whether a node says that a record does not exist. Not every 404 does.
 func IsNotFound(err error) bool { return errors.Is(err, jetonclient.ErrNotFound) }
 
-const UnusedDays = 90
-
 // TokenNames yields the sorted names of an account's index tokens until yield returns false.
 func (c *Client) TokenNames(ctx context.Context, account string, report *jetonclient.TokenReport, yield func(string) bool) error {
 	enough := errors.New("enough")

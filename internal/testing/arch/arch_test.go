@@ -34,7 +34,7 @@ var rules = []rule{
 	commands("program", "cmd/internal/cli/...", "node"),
 	{
 		pkg:     "cmd/internal/cli",
-		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/text/strictjson", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
+		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/text/strictjson", "internal/finding", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
 		foreign: []string{"github.com/spf13", "golang.org/x/term", "golang.org/x/text/width"},
 	},
 	{
@@ -65,7 +65,7 @@ var rules = []rule{
 		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/child", "cmd/internal/cli/identity", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/system/logthrottle", "internal/person", "security/token"},
 		foreign: []string{"github.com/spf13"},
 	},
-	commands("record", "cmd/internal/cli/identity", "internal/person", "internal/rolemapping", "internal/text/wildcard", "internal/text/bytesize", "internal/text/timevalue", "internal/text/levenshtein", "internal/servicelint", "internal/text/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
+	commands("record", "internal/finding", "internal/fleet", "internal/remedy", "cmd/internal/cli/identity", "internal/person", "internal/rolemapping", "internal/text/wildcard", "internal/text/bytesize", "internal/text/timevalue", "internal/text/levenshtein", "internal/servicelint", "internal/text/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("renewal", "security/token", "security/workload"),
 	commands("server", "cmd/internal/cli/apply", "cmd/internal/cli/child", "node", "node/settings", "security/token"),
 	{
@@ -73,8 +73,8 @@ var rules = []rule{
 		ours:    []string{"client", "cmd/internal/cli", "internal/system/localfile", "internal/person"},
 		foreign: []string{"github.com/spf13", "golang.org/x/oauth2"},
 	},
-	commands("status", "cmd/internal/cli/fleet", "cmd/internal/cli/record", "cmd/internal/cli/tokens"),
-	commands("tokens", "cmd/internal/cli/identity", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
+	commands("status", "internal/finding", "internal/person", "cmd/internal/cli/record", "cmd/internal/cli/tokens"),
+	commands("tokens", "internal/finding", "cmd/internal/cli/identity", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
 		ours:    []string{"internal/system/dnscache", "internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
@@ -100,7 +100,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
+		ours: []string{"internal/finding", "internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
 	},
 	{
 		pkg:  "admin",
@@ -139,6 +139,10 @@ var rules = []rule{
 	{
 		pkg:  "internal/filecompare",
 		ours: []string{"internal/system/longlock", "cluster/peer"},
+	},
+	{
+		pkg:  "internal/finding",
+		ours: []string{"internal/fleet", "internal/person", "internal/remedy", "internal/rolemapping", "internal/servicelint", "internal/text/bytesize", "internal/text/shell", "security/service", "security/trust"},
 	},
 	{
 		pkg:  "internal/fleet",

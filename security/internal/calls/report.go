@@ -113,7 +113,7 @@ func (r Report) callsBy(account string) []service.Calls {
 
 // Summary counts the last week's calls of the visible services.
 func (r Report) Summary(visible func(name string) bool, policies Policies) service.Summary {
-	all := service.Summary{Coverage: r.coverage(max(r.firstCounted(), daysBack(r.Now, week))), Services: []service.Traffic{}}
+	all := service.Summary{Coverage: r.coverage(max(r.firstCounted(), daysBack(r.Now, week))), Services: []service.Traffic{}, Refusals: []service.Refusal{}}
 	for record := range r.State.Records(fsm.ServiceKind) {
 		if !visible(record.Name) {
 			continue
@@ -135,6 +135,9 @@ func (r Report) Summary(visible func(name string) bool, policies Policies) servi
 			Service: record.Name, Mode: modeOf(record, policies), Allowed: sum(allowed[:]), Refused: sum(refused[:]), LastSeen: last,
 			RefusesAccounts: refusesAccounts,
 		})
+		if sum(refused[:]) > 0 && modeOf(record, policies) != service.Observe {
+			all.Refusals = append(all.Refusals, r.refusals(record.Name, policies)...)
+		}
 	}
 	return all
 }

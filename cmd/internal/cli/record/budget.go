@@ -9,6 +9,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/internal/finding"
 	"jeton/internal/text/bytesize"
 )
 
@@ -45,31 +46,16 @@ func writeBudgets(w io.Writer, c *cli.Client, b jetonclient.Budgets) error {
 	if err := t.Write(w); err != nil {
 		return err
 	}
-	for _, warning := range budgetWarnings(c, b) {
-		fmt.Fprintf(w, "\n%s\n", cli.Visible(warning))
+	for _, f := range c.Assess(finding.Facts{Budgets: budgetFacts(b)}).Findings {
+		fmt.Fprintf(w, "\n%s\n", cli.Visible(f.Sentence()))
 	}
 	return nil
 }
 
-// BudgetStatus returns what needs attention among the budgets.
-func BudgetStatus(ctx context.Context, c *cli.Client) []string {
-	budgets, err := c.API.Budgets(ctx)
-	if err == nil {
-		return budgetWarnings(c, budgets)
-	}
-	if err := unlessUnavailable(c.Explained(err)); err != nil {
-		return []string{"the budgets are not shown: " + err.Error()}
-	}
-	return nil
-}
-
-func budgetWarnings(c *cli.Client, b jetonclient.Budgets) (warnings []string) {
+func budgetFacts(b jetonclient.Budgets) finding.Budgets {
+	facts := finding.Budgets{Bytes: b.Budget, OnlyWarn: !b.Enforced}
 	for _, u := range b.Namespaces {
-		warnings = append(warnings, u.Warnings...)
+		facts.Warnings = append(facts.Warnings, u.Warnings...)
 	}
-	if !b.Enforced {
-		warnings = append(warnings, "budgets only warn in this upgraded cluster, so one team can exhaust the memory of all nodes; "+
-			"once all nodes are upgraded, enforce them with: "+c.Command("jeton settings set", "", "namespace.budget="+bytesize.Text(b.Budget)))
-	}
-	return warnings
+	return facts
 }

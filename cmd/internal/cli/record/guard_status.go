@@ -1,10 +1,14 @@
 package record
 
 import (
-	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"time"
 
 	"jeton/cmd/internal/cli"
+	"jeton/internal/text/timevalue"
+	"jeton/security/service"
 )
 
 // GuardCount counts the guards at all nodes but the missing ones.
@@ -25,37 +29,30 @@ func (n GuardCount) String() string {
 	return line
 }
 
-// GuardStatus counts the guards, and returns what needs attention among them. The count is nil if the
-// user may not see guards, or the node does not report them. explained is client.Fleet.Warned.
-func GuardStatus(ctx context.Context, c *cli.Client, explained []string) (count *GuardCount, attention []string) {
-	list, err := c.API.Guards(ctx)
-	if err != nil {
-		if err := unlessUnavailable(c.Explained(err)); err != nil {
-			attention = append(attention, "the guards are not shown: "+err.Error())
-		}
-		return nil, attention
+// CountGuards returns nil if the user may not see guards, or the node does not report them.
+func CountGuards(list service.Guards) *GuardCount {
+	if list.Guards == nil {
+		return nil
 	}
-	count = &GuardCount{Total: len(list.Guards), MissingNodes: list.MissingNodes}
-	count.Outages, attention = outageStatus(list.Outages, explained)
-	var suspended, without []string
+	count := &GuardCount{Total: len(list.Guards), MissingNodes: list.MissingNodes, Outages: map[string]string{}}
 	for _, g := range list.Guards {
 		if g.HasLease {
 			count.WithLease++
 		}
-		switch name := fmt.Sprintf("%q of %s at %s", g.Name, g.Service, g.Node); {
-		case !g.SuspendedUntil.IsZero():
-			suspended = append(suspended, name)
-		case !g.HasLease:
-			without = append(without, name)
+	}
+	for _, o := range list.Outages {
+		if o.Length > 0 && o.Service != "*" {
+			count.Outages[o.Service] = timevalue.Text(time.Duration(o.Length) * time.Millisecond)
 		}
 	}
-	if suspended != nil {
-		attention = append(attention, "guards whose leases are suspended, because a guard of their service or namespace has delayed revocations: "+someOf(suspended)+
-			"; the node's log names that guard: check whether it crashed, hangs or is cut off")
+	return count
+}
+
+// OutageLine returns a line for jeton status.
+func (n GuardCount) OutageLine() string {
+	var services []string
+	for _, name := range slices.Sorted(maps.Keys(n.Outages)) {
+		services = append(services, fmt.Sprintf("%s (%s)", name, n.Outages[name]))
 	}
-	if without != nil {
-		attention = append(attention, "guards without a lease, which ask a node about every request: "+someOf(without)+
-			"; check that they run, and read the reason in their logs")
-	}
-	return count, attention
+	return cli.Visible("services that outlast an outage: " + someOf(services))
 }

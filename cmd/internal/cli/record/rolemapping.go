@@ -1,7 +1,6 @@
 package record
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -9,7 +8,6 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/person"
 	"jeton/internal/resource"
 	"jeton/internal/rolemapping"
 )
@@ -115,40 +113,4 @@ func roleMappingShowCommand(g *group) *cobra.Command {
 	})
 	output = cli.OutputFlag(cmd.Flags())
 	return cmd
-}
-
-// RoleMappingStatus returns what needs attention among the role mappings.
-func RoleMappingStatus(ctx context.Context, c *cli.Client, nodes []jetonclient.Member) (attention []string) {
-	var open, doubtful []string
-	var first string
-	provider := providerOf(nodes)
-	err := each(ctx, c, resource.RoleMappings, jetonclient.Filter{}, func(s shown[rolemapping.Mapping]) error {
-		if s.value.MatchesEverybody() {
-			open = append(open, s.Name)
-		} else if warnings := s.value.WarningsAt(provider); warnings != nil {
-			doubtful, first = append(doubtful, s.Name), cmp.Or(first, warnings[0])
-		}
-		return nil
-	})
-	if open != nil {
-		attention = append(attention, "role mappings that match everybody who can sign in at the provider: "+someOf(open))
-	}
-	if doubtful != nil {
-		attention = append(attention, "role mappings with warnings: "+someOf(doubtful)+"; in "+doubtful[0]+", "+cli.Visible(first))
-	}
-	if err := unlessUnavailable(err); err != nil {
-		attention = append(attention, "not all role mappings are shown: "+err.Error())
-	}
-	return attention
-}
-
-// providerOf returns the provider of the first node that has one.
-func providerOf(nodes []jetonclient.Member) person.Provider {
-	for _, n := range nodes {
-		if n.Provider != nil {
-			s := n.Provider.Settings
-			return person.Provider{Name: s["name"], Issuer: s["op.issuer"], GroupClaim: s["claims.groups"], TrustEmail: s["claims.trust_email"] == "true"}
-		}
-	}
-	return person.Provider{}
 }

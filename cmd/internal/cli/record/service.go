@@ -123,16 +123,40 @@ func changeRules(settings resource.Body, added rulesFlag, removed []string) erro
 }
 
 func serviceListCommand(g *group) *cobra.Command {
-	row := func(s shown[service.Service]) []string {
+	row := func(s assessedService) []string {
 		mode := s.value.Mode
 		if mode != service.Observe && servicelint.Unprotected(s.value) {
 			mode += ",not-protected" // one word, for scripts that split the row
 		}
-		return []string{s.Name, mode, strconv.Itoa(len(s.value.Allow)), s.value.URL, s.value.Upstream, s.value.Description}
+		return []string{s.Name, mode, strconv.Itoa(len(s.value.Allow)), s.value.URL, s.value.Upstream, s.value.Description, string(s.status.State)}
 	}
-	return listCommand(g, []string{"NAME", "MODE", "RULES", "URL", "UPSTREAM", "DESCRIPTION"}, row, func(ctx context.Context, c *cli.Client, _ cli.Selection, add func(shown[service.Service]) error) error {
-		return each(ctx, c, g.kind, jetonclient.Filter{}, add)
+	header := []string{"NAME", "MODE", "RULES", "URL", "UPSTREAM", "DESCRIPTION", "STATE"}
+	var cmd *cobra.Command
+	cmd = listCommand(g, header, row, func(ctx context.Context, c *cli.Client, selected cli.Selection, add func(assessedService) error) error {
+		var all []shown[service.Service]
+		err := each(ctx, c, g.kind, jetonclient.Filter{}, func(s shown[service.Service]) error {
+			if selected.Has(s.Name) {
+				all = append(all, s)
+			}
+			return nil
+		})
+		if err != nil || all == nil {
+			return err
+		}
+		report := c.Assess(g.serviceFacts(ctx, c, all...))
+		if cmd.Flag("output").Value.String() != "json" { // programs may rely on the order of the names
+			slices.SortStableFunc(all, func(a, b shown[service.Service]) int {
+				return report.Services[a.Name].Severity.Compare(report.Services[b.Name].Severity)
+			})
+		}
+		for _, s := range all {
+			if err := add(assessedService{s, serviceStatus{Verdict: report.Services[s.Name]}}); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
+	return cmd
 }
 
 func serviceShowCommand(g *group) *cobra.Command {
@@ -143,21 +167,19 @@ func serviceShowCommand(g *group) *cobra.Command {
 			return err
 		}
 		g.warn(servicelint.Warnings(s.value))
-		guards, err := guardsOf(ctx, c, name)
-		if err != nil {
-			g.p.Notef("warning: the guards are not shown: %v", err)
-		} else if guards != nil && !guards.Complete {
-			g.p.Notef("warning: the list of guards is incomplete: any guards at %s are missing", cli.Visible(someOf(guards.MissingNodes)))
-		}
-		guarded := guardedService{s, guards}
-		return g.p.Print(output, guarded, func(w io.Writer) error {
-			lines := cli.Details{{"name", name}, {"mode", s.value.Mode}}
+		facts := g.serviceFacts(ctx, c, s)
+		facts.KeepGuardsOf(name)
+		report := c.Assess(facts)
+		status := serviceStatus{report.Services[name], report.Findings.About(name), facts.Guards.Guards}
+		return g.p.Print(output, assessedService{s, status}, func(w io.Writer) error {
+			defer cli.WriteFindings(w, status.Findings)
+			lines := cli.Details{{"name", name}, {"mode", s.value.Mode}, {"state", string(status.State)}}
 			if s.value.Mode == service.Observe {
 				lines[1][1] += ": not protected, every request passes"
 			} else if path := servicelint.OpenPath(s.value); path != "" {
 				lines[1][1] += ": not protected, the public path " + path + " covers everything below it"
 			}
-			return cmp.Or(append(lines, fieldDetails(g.kind, s.JSON, "mode", "allow")...).Write(w), writeRules(w, s.value.Allow), guarded.writeGuards(w))
+			return cmp.Or(append(lines, fieldDetails(g.kind, s.JSON, "mode", "allow")...).Write(w), writeRules(w, s.value.Allow), status.writeGuards(w))
 		})
 	})
 	output = cli.OutputFlag(cmd.Flags())

@@ -1,84 +1,67 @@
 package record
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
-	"time"
+	"io"
+	"strconv"
 
-	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/reason"
-	"jeton/internal/resource"
-	"jeton/internal/servicelint"
+	"jeton/internal/finding"
 	"jeton/security/service"
 )
 
-// ServiceStatus returns what needs attention among the services.
-func ServiceStatus(ctx context.Context, c *cli.Client) (attention []string) {
-	var observed, open []string
-	enforced := map[string]service.Service{}
-	err := each(ctx, c, resource.Services, jetonclient.Filter{}, func(s shown[service.Service]) error {
-		if s.value.Mode == service.Observe {
-			observed = append(observed, s.Name)
-			return nil
-		}
-		if enforced[s.Name] = s.value; servicelint.Unprotected(s.value) {
-			open = append(open, s.Name)
-		}
-		return nil
-	})
-	if observed != nil {
-		attention = append(attention, "services that are only observed, and so not protected: "+someOf(observed))
-	}
-	if open != nil {
-		attention = append(attention, "services whose paths are all public, and so not protected: "+someOf(open))
-	}
-	if err == nil && len(enforced) > 0 {
-		var refusing []string
-		refusing, err = refusingServices(ctx, c, enforced)
-		attention = append(attention, refusing...)
-	}
-	if err := unlessUnavailable(err); err != nil {
-		attention = append(attention, "not all services are shown: "+err.Error())
-	}
-	return attention
+// assessedService is the output of service list and service show.
+type assessedService struct {
+	shown[service.Service]
+	status serviceStatus
 }
 
-// refusingServices names the accounts that were refused this week, unless a rule has admitted them since.
-func refusingServices(ctx context.Context, c *cli.Client, services map[string]service.Service) (attention []string, _ error) {
-	summary, err := c.API.CallSummary(ctx)
-	if err != nil {
-		return nil, c.Explained(err)
+// serviceStatus is what the commands add to the node's description of a service. A list has only the verdict.
+type serviceStatus struct {
+	finding.Verdict
+	Findings finding.List    `json:"findings,omitempty"`
+	Guards   []service.Guard `json:"guards,omitempty"` // nil if the node does not report guards
+}
+
+// serviceFacts reads what the states of some services depend on. It warns about what it cannot read.
+func (g *group) serviceFacts(ctx context.Context, c *cli.Client, services ...shown[service.Service]) finding.Facts {
+	var facts finding.Facts
+	for _, s := range services {
+		facts.Services = append(facts.Services, finding.ServiceOf(s.Name, s.value))
 	}
-	if !summary.Complete {
-		attention = append(attention, "services may have refused further accounts, because the latest calls are missing from "+someOf(summary.MissingNodes))
+	readActivity(ctx, c, &facts)
+	for _, f := range c.Assess(finding.Facts{Unread: facts.Unread}).Findings {
+		g.p.Notef("warning: %s", cli.Visible(f.Sentence()))
 	}
-	end := time.Now().Add(5 * time.Second) // each request waits for the nodes that are down
-	for _, traffic := range summary.Services {
-		settings, enforced := services[traffic.Service]
-		if !enforced || traffic.Refused == 0 {
-			continue
-		}
-		if time.Now().After(end) {
-			return attention, fmt.Errorf("there was no time to look at the callers of %s and later ones", traffic.Service)
-		}
-		all, err := callersOf(ctx, c, traffic.Service)
-		if err != nil {
-			return attention, err
-		}
-		var refused []string
-		policy := service.Compile(settings)
-		for _, calls := range all.Callers {
-			if !reason.RuleCanHelp(calls.Reason) && calls.Token != service.BoundToken {
-				continue // its credential is refused, not its account
-			}
-			if _, admitted := admittingRule(policy, calls); !admitted && calls.Account != "" && calls.Outcome == service.Refused && calls.LastSeen >= summary.Since.UnixMilli() {
-				refused = append(refused, calls.Account)
-			}
-		}
-		if refused != nil {
-			attention = append(attention, fmt.Sprintf("service %s refuses calls of %s; see: %s", traffic.Service, someOf(refused), c.Command("jeton service callers", "", traffic.Service)))
-		}
+	if facts.Guards.MissingNodes != nil {
+		g.p.Notef("warning: the list of guards is incomplete: any guards at %s are missing", someOf(facts.Guards.MissingNodes))
 	}
-	return attention, nil
+	return facts
+}
+
+// MarshalJSON adds the members of the status to the node's description.
+func (s assessedService) MarshalJSON() ([]byte, error) {
+	status, err := json.Marshal(s.status)
+	return fmt.Appendf(nil, "%s,%s", s.JSON[:bytes.LastIndexByte(s.JSON, '}')], bytes.TrimPrefix(status, []byte("{"))), err
+}
+
+func (s serviceStatus) writeGuards(w io.Writer) error {
+	if s.Guards == nil {
+		return nil
+	}
+	if fmt.Fprintln(w); len(s.Guards) == 0 {
+		return cli.Text("No guard is known to be connected.\n")(w)
+	}
+	t := cli.Table{Header: []string{"GUARD", "NODE", "ADDRESS", "CONNECTED", "LEASE", "CACHED CREDENTIALS"}}
+	for _, g := range s.Guards {
+		lease := cli.YesNo(g.HasLease)
+		if g.SuspendedUntil != 0 {
+			lease = "suspended until " + cli.Minute(g.SuspendedUntil)
+		}
+		t.Rows = append(t.Rows, []string{g.Name, g.Node, g.Address, cli.Minute(g.Since), lease, strconv.Itoa(g.CachedCredentials)})
+	}
+	return t.Write(w)
 }

@@ -3,7 +3,6 @@ package record
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 
@@ -109,32 +108,4 @@ func unlessUnavailable(err error) error {
 		}
 	}
 	return err
-}
-
-// TrustStatus returns what needs attention among the issuers and trusts.
-func TrustStatus(ctx context.Context, c *cli.Client) (attention []string) {
-	issuers, unused := 0, 0
-	err := each(ctx, c, resource.Issuers, jetonclient.Filter{}, func(s shown[trust.IssuerInfo]) error {
-		i := s.value
-		issuers++
-		switch show := c.Command("jeton issuer show", "", i.Name); i.Keys.State {
-		case trust.Failing:
-			attention = append(attention, fmt.Sprintf("the keys of issuer %s cannot be fetched, and its JWTs will be refused from %s; see: %s", i.Name, cli.Minute(i.Keys.Expires), show))
-		case trust.Stale, trust.Missing:
-			attention = append(attention, fmt.Sprintf("issuer %s has no usable keys, so its JWTs are refused; see: %s", i.Name, show))
-		case trust.Pasted, trust.Pending, trust.Fresh:
-		}
-		return nil
-	})
-	days := fmt.Sprint(cli.UnusedDays, "d")
-	if err == nil && issuers > 0 {
-		err = each(ctx, c, resource.Trusts, jetonclient.Filter{Parameters: map[string]string{"unused_for": days}}, func(shown[struct{}]) error { unused++; return nil })
-	}
-	if unused > 0 {
-		attention = append(attention, fmt.Sprintf("trusts that were not used for %s: %d; list them with: %s", days, unused, c.Command("jeton trust list", "--unused "+days)))
-	}
-	if err := unlessUnavailable(err); err != nil {
-		attention = append(attention, "issuers and trusts are not shown: "+err.Error())
-	}
-	return attention
 }

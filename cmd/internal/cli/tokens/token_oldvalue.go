@@ -3,60 +3,34 @@ package tokens
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"jeton/cmd/internal/cli"
+	"jeton/internal/finding"
 )
 
-// maxOldValues is how many old values get a warning of their own.
-const maxOldValues = 10
-
-// OldValues collects warnings about old values of rotations that are still in use, and about those
-// that a second holder has tried to renew.
-type OldValues struct {
-	named []string
-	count int
-
-	secondHolders     []string
-	secondHolderCount int
-}
+// OldValues collects the tokens whose previous secret is still in use, and those that a second holder has tried to renew.
+type OldValues struct{ finding.Tokens }
 
 func (o *OldValues) Add(t TokenInfo) {
-	if t.SecondHolder.At != 0 && !t.Expired {
-		if o.secondHolderCount++; o.secondHolderCount <= maxOldValues {
-			o.secondHolders = append(o.secondHolders, t.SecondHolder.warning(t))
-		}
-		return // the old value's caller may be a thief, who must not get the new one
+	if t.SecondHolder.At != 0 {
+		o.TwoHolders.Add(t.Facts())
 	}
-	if !t.PreviousInUse {
-		return
+	if t.PreviousInUse {
+		o.PreviousInUse.Add(t.Facts())
 	}
-	advice := "give its callers the new secret"
-	if t.Enrollment.Awaited {
-		advice = "give the enrollment string to 'jeton enroll' on its machine"
-	} else if t.Enrollment.At != 0 {
-		advice = "check that its callers use the enrolled directory, and enroll any other machine with its own token"
-	}
-	if o.count++; o.count <= maxOldValues {
-		o.named = append(o.named, fmt.Sprintf("the previous secret of %s is still in use (last used %s) and expires %s: %s",
-			t.qualifiedName(), cli.UsedHour(t.PreviousLastUsed), cli.Minute(t.PreviousUntil), advice))
-	}
-}
-
-func (o *OldValues) Warnings(c *cli.Client) []string {
-	all := slices.Concat(o.secondHolders, o.named)
-	if more := o.secondHolderCount - maxOldValues; more > 0 {
-		all = append(all, fmt.Sprintf("more tokens that have two holders: %d; they have second_holder in: %s", more, c.Command("jeton token list", "-o json")))
-	}
-	if o.count <= maxOldValues {
-		return all
-	}
-	return append(all, fmt.Sprintf("more previous secrets that are still in use: %d; they are marked in: %s", o.count-maxOldValues, c.Command("jeton token list", "")))
 }
 
 func (o *OldValues) warn(p *cli.Program, c *cli.Client) {
-	for _, warning := range o.Warnings(c) {
-		p.Notef("warning: %s", warning)
+	for _, f := range c.Assess(finding.Facts{Tokens: o.Tokens}).Findings {
+		p.Notef("warning: %s", f.Sentence())
+	}
+}
+
+// Facts returns what findings say about the token.
+func (t TokenInfo) Facts() finding.Token {
+	return finding.Token{
+		Account: t.ServiceAccount, Name: t.Name, Expires: t.Expires, PreviousLastUsed: t.PreviousLastUsed, PreviousUntil: t.PreviousUntil,
+		Renewable: t.Renewable, Enrolled: t.Enrollment.At != 0, AwaitsEnrollment: t.Enrollment.Awaited, SecondHolder: finding.SecondHolder(t.SecondHolder),
 	}
 }
 

@@ -109,12 +109,3 @@ type secondHolder struct {
 	RenewedFrom string `json:"renewed_from"`
 	RefusedFrom string `json:"refused_from"`
 }
-
-func (s secondHolder) warning(t TokenInfo) string {
-	if t.Enrollment.At != 0 {
-		return fmt.Sprintf("the token %s has two holders: it was enrolled or renewed from %s, and a second machine at %s was refused %s; rotate it with --enroll --grace 0, and give each machine its own token",
-			t.qualifiedName(), s.RenewedFrom, s.RefusedFrom, cli.Minute(s.At))
-	}
-	return fmt.Sprintf("the token %s has two holders: it was renewed from %s, and a second renewal from %s was refused %s; rotate it with --grace 0, and give each machine its own token",
-		t.qualifiedName(), s.RenewedFrom, s.RefusedFrom, cli.Minute(s.At))
-}

@@ -141,6 +141,6 @@ func TestEndingTheWarningsDoesNotHideAnAbsenceThatNobodyHasSeen(t *testing.T) {
 		time.Sleep(absentAfter)
 		s.wantIn(s.jeton("status"), "as declared")
 		s.wantIn(s.jeton(s.remedy("shop/orders has no guard")...), "no longer reported")
-		s.wantQuiet()
+		s.wantOnlyUnasked()
 	})
 }

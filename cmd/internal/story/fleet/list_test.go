@@ -75,14 +75,14 @@ func TestAServiceWhoseLastGuardHasVanishedIsNamedAlsoAfterAllNodesHaveRestarted(
 		s.wantMetric(alert, false)
 		next.Stop()
 		time.Sleep(absentAfter)
-		s.wantQuiet()
+		s.wantOnlyUnasked()
 
 		s.guard("shop/orders").kill() // the service moves behind a gateway
 		time.Sleep(absentAfter)
 		s.as("shop").jeton(s.remedy("shop/orders has no guard")...)
 		time.Sleep(absentAfter)
 		s.wantFleet()
-		s.wantQuiet()
+		s.wantOnlyUnasked()
 	})
 }
 
@@ -131,7 +131,7 @@ func TestAProxyThatAServiceNoLongerAdmitsIsNamed(t *testing.T) {
 
 		s.jeton("service", "create", "billing/ledger", "--replace", "--url", "http://127.0.0.1:1", "--rule", "web: accounts=shop/web")
 		time.Sleep(70 * time.Second)
-		s.wantQuiet()
+		s.wantOnlyUnasked()
 	})
 }
 

@@ -121,6 +121,14 @@ func (s terminal) wantQuiet() {
 	}
 }
 
+// wantOnlyUnasked is wantQuiet for a site whose services have neither a guard nor a call.
+func (s terminal) wantOnlyUnasked() {
+	s.Helper()
+	if lines := s.attention(); len(lines) != 1 || !strings.Contains(lines[0], "no guard and no known call") {
+		s.Fatalf("the status needs attention: %q", lines)
+	}
+}
+
 // finding returns the line of the status that has all of these parts, or "".
 func (s terminal) finding(parts ...string) string {
 	s.Helper()

@@ -288,6 +288,7 @@ func (e *estate) checkStatus() {
 	}
 	got := e.operate("status")
 	_, attention, _ := strings.Cut(got.out, "needs attention")
+	attention, _, _ = strings.Cut(attention, "\nnote: ")
 	if strings.Contains(got.out, " is green") != (broken == nil) || slices.ContainsFunc(broken, func(name string) bool { return !strings.Contains(attention, name) }) {
 		e.fail("truthful: the broken nodes are %v, but the status is:\n%s", broken, got.text)
 	}

@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"jeton/internal/finding"
+)
+
+// Assess judges facts. The report has local times, and commands that reach the same cluster as this client.
+func (c *Client) Assess(facts finding.Facts) finding.Report {
+	facts.Now = time.Now()
+	return finding.Assess(facts, finding.Style{Command: c.Command, Minute: Minute, Hour: UsedHour})
+}
+
+// WriteFindings prints what needs attention, and then the notices.
+func WriteFindings(w io.Writer, all finding.List) {
+	if len(all.Urgent()) > 0 {
+		fmt.Fprint(w, "\nneeds attention:\n")
+	}
+	for _, f := range all.Urgent() {
+		fmt.Fprintf(w, "  %s: %s\n", f.Severity, Visible(f.Title))
+		for _, line := range []string{f.Cause, f.Advice(), f.Dismissal} {
+			if line != "" {
+				fmt.Fprintf(w, "    %s\n", Visible(line))
+			}
+		}
+	}
+	for i, f := range all.Of(finding.Notice) {
+		if i == 0 {
+			fmt.Fprintln(w)
+		}
+		fmt.Fprintf(w, "note: %s\n", Visible(f.Sentence()))
+	}
+}

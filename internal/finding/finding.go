@@ -1,0 +1,104 @@
+// Package finding decides the state of each service, and what needs attention in a cluster. The console and the
+// commands only gather Facts and show the Report, so they cannot reach different verdicts. The commands gather the
+// facts through the API, which also works with nodes of an earlier release.
+package finding
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Severity says how urgent a finding is.
+type Severity string
+
+// The severities.
+const (
+	Critical Severity = "critical" // something fails or is exposed now, or a countdown to that is running
+	Warning  Severity = "warning"  // it needs a decision soon
+	Notice   Severity = "notice"   // it needs no attention
+)
+
+// Compare orders the most urgent severity first, and the empty severity last.
+func (s Severity) Compare(other Severity) int {
+	rising := []Severity{Notice, Warning, Critical}
+	return cmp.Compare(slices.Index(rising, other), slices.Index(rising, s))
+}
+
+// Finding is one thing to look at. Its texts begin in lower case, and have no final period.
+type Finding struct {
+	Severity Severity `json:"severity"`
+	Title    string   `json:"title"`
+	Cause    string   `json:"cause"`
+	Remedy   string   `json:"remedy,omitempty"`
+	Command  string   `json:"command,omitempty"` // completes Remedy
+	// Dismissal says how to end the finding without a repair.
+	Dismissal string   `json:"dismissal,omitempty"`
+	Services  []string `json:"services,omitempty"`
+	Page      string   `json:"-"` // of the console
+
+	state State // of Services, unless the finding is a notice
+}
+
+// Advice returns the remedy with its command.
+func (f Finding) Advice() string { return join(": ", f.Remedy, f.Command) }
+
+// Sentence returns the finding as one line, without its title.
+func (f Finding) Sentence() string { return join("; ", f.Cause, f.Advice(), f.Dismissal) }
+
+// List has findings, the most urgent first.
+type List []Finding
+
+// Urgent returns the findings that need attention.
+func (l List) Urgent() List { return l.where(func(f Finding) bool { return f.Severity != Notice }) }
+
+// Of returns the findings of one severity.
+func (l List) Of(s Severity) List { return l.where(func(f Finding) bool { return f.Severity == s }) }
+
+// About returns the findings that concern a service.
+func (l List) About(service string) List {
+	return l.where(func(f Finding) bool { return slices.Contains(f.Services, service) })
+}
+
+func (l List) where(keep func(Finding) bool) List {
+	return slices.DeleteFunc(slices.Clone(l), func(f Finding) bool { return !keep(f) })
+}
+
+// Tally returns a phrase such as "1 critical problem and 2 warnings", or "" if nothing needs attention.
+func (l List) Tally() string {
+	var parts []string
+	if n := len(l.Of(Critical)); n > 0 {
+		parts = append(parts, count(n, "critical problem", "critical problems"))
+	}
+	if n := len(l.Of(Warning)); n > 0 {
+		parts = append(parts, count(n, "warning", "warnings"))
+	}
+	return strings.Join(parts, " and ")
+}
+
+// fromSentence returns the finding for a node's message, which has the form "CAUSE; REMEDY".
+func fromSentence(severity Severity, title, sentence string) Finding {
+	cause, remedy, _ := strings.Cut(sentence, "; ")
+	return Finding{Severity: severity, Title: title, Cause: cause, Remedy: remedy}
+}
+
+func join(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
+}
+
+func count(n int, singular, plural string) string {
+	if n == 1 {
+		return "1 " + singular
+	}
+	return fmt.Sprint(n, " ", plural)
+}
+
+// someOf lists the first of the names.
+func someOf(names []string) string {
+	const shown = 20
+	if len(names) > shown {
+		return fmt.Sprintf("%s, and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+	}
+	return strings.Join(names, ", ")
+}

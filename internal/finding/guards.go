@@ -1,0 +1,100 @@
+package finding
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"jeton/internal/fleet"
+)
+
+func (a *assessment) checkFleet() {
+	for _, found := range a.Fleet.Findings {
+		// A node of an earlier release sends no title.
+		f := fromSentence(Critical, cmp.Or(found.Title, "guards or proxies need attention"), found.Text)
+		f.Page, f.state = "fleet", Degraded
+		if found.Note {
+			f.Severity = Notice
+		}
+		if found.Service != "" {
+			f.Services, f.Page = []string{found.Service}, servicePage(found.Service)
+		}
+		if found.Remedy.Command != "" {
+			f.Command = a.spell(found.Remedy)
+		}
+		if repair, dismisses := strings.CutSuffix(f.Remedy, "; "+fleet.Dismissal); dismisses {
+			f.Remedy, f.Command, f.Dismissal = repair, "", fleet.Dismissal+": "+f.Command
+		}
+		a.add(f)
+	}
+}
+
+// group collects the services that share a finding, with a phrase for each mention.
+type group struct{ services, phrases []string }
+
+func (g *group) add(service, phrase string) {
+	g.services, g.phrases = append(g.services, service), append(g.phrases, phrase)
+}
+
+// addGroup completes the finding's cause with the group's phrases. It adds nothing for an empty group.
+func (a *assessment) addGroup(g group, f Finding) {
+	if g.services != nil {
+		f.Cause += ": " + someOf(g.phrases)
+		f.Services, f.state, f.Page = slices.Compact(g.services), Degraded, "services"
+		a.add(f)
+	}
+}
+
+func (a *assessment) checkLeases() {
+	var suspended, without group
+	for _, g := range a.Guards.Guards {
+		switch name := fmt.Sprintf("%q of %s at %s", g.Name, g.Service, g.Node); {
+		case g.SuspendedUntil != 0:
+			suspended.add(g.Service, name)
+		case !g.HasLease:
+			without.add(g.Service, name)
+		}
+	}
+	a.addGroup(suspended, Finding{Severity: Warning, Title: "leases are suspended",
+		Cause:  "guards whose leases are suspended, because a guard of their service or namespace has delayed revocations",
+		Remedy: "the node's log names that guard: check whether it crashed, hangs or is partitioned"})
+	a.addGroup(without, Finding{Severity: Warning, Title: "guards have no lease",
+		Cause:  "guards without a lease, which ask a node about every request",
+		Remedy: "check that they run, and read the reason in their logs"})
+}
+
+// checkOutages leaves out the warnings for which a finding of the fleet names the instance.
+func (a *assessment) checkOutages() {
+	var atNodes, atGuards, withoutEffect group
+	for _, o := range a.Guards.Outages {
+		_, named := slices.BinarySearch(a.Fleet.Warned, o.Service)
+		if o.Service == "*" {
+			if until := max(o.NodeUntil, o.GuardUntil); until != 0 && !named {
+				a.add(Finding{Severity: Critical, Title: "the previous cluster may still admit callers",
+					Cause: fmt.Sprintf("revocations warn for another %s, because after a recovery or a restore into a new cluster, "+
+						"guards and nodes of the previous cluster may still admit callers", a.until(until)),
+					Remedy: "if you have stopped or reconnected all of them, you can ignore that warning"})
+			}
+			continue
+		}
+		if o.NoEffect && o.Length > 0 {
+			withoutEffect.add(o.Service, o.Service)
+		}
+		if o.NodeUntil != 0 {
+			atNodes.add(o.Service, fmt.Sprintf("%s (%s left)", o.Service, a.until(o.NodeUntil)))
+		}
+		if o.GuardUntil != 0 && !named {
+			atGuards.add(o.Service, fmt.Sprintf("%s (%s left)", o.Service, a.until(o.GuardUntil)))
+		}
+	}
+	a.addGroup(atNodes, Finding{Severity: Critical, Title: "a lost node may admit revoked callers",
+		Cause:  "services that may run on their outage time at a node that is down or cut off",
+		Remedy: "start that node, repair its network, or remove it and declare it dead"})
+	a.addGroup(atGuards, Finding{Severity: Critical, Title: "a lost guard may admit revoked callers",
+		Cause:  "services that may run on their outage time at a guard that has crashed or is cut off",
+		Remedy: "reconnect that guard, or revocations warn about them until then"})
+	a.addGroup(withoutEffect, Finding{Severity: Warning, Title: "outage times have no effect",
+		Cause:  "services whose outage time has no effect, because auth.consistency is quorum",
+		Remedy: "remove their outage times, or change that setting"})
+}

@@ -1,0 +1,87 @@
+package finding
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"jeton/internal/person"
+	"jeton/internal/text/bytesize"
+	"jeton/security/trust"
+)
+
+func (a *assessment) checkTrusts() {
+	for _, i := range a.Issuers {
+		f := Finding{Title: "issuer " + i.Name + " lacks current keys", Page: "issuer?issuer=" + i.Name,
+			Remedy: "make its keys reachable from the leader; see", Command: a.Command("jeton issuer show", "", i.Name)}
+		switch i.Keys.State {
+		case trust.Failing:
+			f.Severity, f.Cause = Warning, fmt.Sprintf("the keys of issuer %s cannot be fetched, and its JWTs will be refused from %s", i.Name, a.Minute(i.Keys.Expires))
+		case trust.Stale, trust.Missing:
+			f.Severity, f.Cause = Critical, "issuer "+i.Name+" has no usable keys, so its JWTs are refused"
+		default:
+			continue
+		}
+		a.add(f)
+	}
+	if a.UnusedTrusts > 0 {
+		a.add(Finding{Severity: Warning, Title: "trusts are unused", Page: "trusts?show=unused-90",
+			Cause:  fmt.Sprintf("trusts that were not used for %s: %d", UnusedText, a.UnusedTrusts),
+			Remedy: "delete those that nothing needs; list them with", Command: a.Command("jeton trust list", "--unused "+UnusedText)})
+	}
+}
+
+func (a *assessment) checkRoleMappings() {
+	var provider person.Provider
+	if n, exists := a.Cluster.withProvider(); exists {
+		s := n.Provider.Settings
+		provider = person.Provider{Name: s["name"], Issuer: s["op.issuer"], GroupClaim: s["claims.groups"], TrustEmail: s["claims.trust_email"] == "true"}
+	}
+	var open, doubtful []string
+	var first string
+	for _, name := range slices.Sorted(maps.Keys(a.RoleMappings)) {
+		if m := a.RoleMappings[name]; m.MatchesEverybody() {
+			open = append(open, name)
+		} else if warnings := m.WarningsAt(provider); warnings != nil {
+			doubtful, first = append(doubtful, name), cmp.Or(first, warnings[0])
+		}
+	}
+	if open != nil {
+		a.add(Finding{Severity: Critical, Title: count(len(open), "role mapping matches", "role mappings match") + " everybody", Page: "role-mappings",
+			Cause:  "role mappings that match everybody who can sign in at the provider: " + someOf(open),
+			Remedy: "require a group, a name or a claim in their rules"})
+	}
+	if doubtful != nil {
+		a.add(Finding{Severity: Warning, Title: count(len(doubtful), "role mapping has a warning", "role mappings have warnings"), Page: "role-mappings",
+			Cause:  "role mappings with warnings: " + someOf(doubtful) + "; in " + doubtful[0] + ", " + first,
+			Remedy: "correct their rules"})
+	}
+}
+
+// Budgets has the warnings of the namespaces. Bytes is the size of each budget.
+type Budgets struct {
+	Warnings []string
+	Bytes    int64
+	OnlyWarn bool
+}
+
+func (a *assessment) checkBudgets() {
+	for _, warning := range a.Budgets.Warnings {
+		a.add(fromSentence(Warning, "a namespace is running out of room", warning))
+	}
+	if a.Budgets.OnlyWarn {
+		a.add(Finding{Severity: Warning, Title: "budgets are not enforced",
+			Cause:  "budgets only warn in this upgraded cluster, so one team can exhaust the memory of all nodes",
+			Remedy: "once all nodes are upgraded, enforce them with", Command: a.Command("jeton settings set", "", "namespace.budget="+bytesize.Text(a.Budgets.Bytes))})
+	}
+}
+
+func (a *assessment) checkPeople() {
+	if a.DisabledEarlier != nil {
+		a.add(Finding{Severity: Warning, Title: "disabled people may sign in again", Page: "people",
+			Cause: "people who were disabled under a different op.issuer or rp.client_id can sign in again if their name and identifiers have changed: " +
+				someOf(a.DisabledEarlier),
+			Remedy: "make sure that the provider refuses them, then clear this warning with", Command: a.Command("jeton user enable", "", "USERNAME")})
+	}
+}
