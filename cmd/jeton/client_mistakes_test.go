@@ -73,13 +73,13 @@ func TestAnEnrollmentStringInPlaceOfATokenPointsToEnroll(t *testing.T) {
 			t.Fatal(err)
 		}
 		const want, guard, proxy = "give it to 'jeton enroll DIRECTORY'", "guard shop/web --listen 0", "proxy shop/orders=8001"
-		for _, command := range []string{"whoami", guard, proxy, "login", "token renew"} {
-			o.run(append(strings.Fields(command), "--token-file", file)...).expect(t, exitFailed, "", want)
+		for command, code := range map[string]int{"whoami": exitFailed, guard: exitFailed, proxy: exitUsage, "login": exitUsage, "token renew": exitFailed} {
+			o.run(append(strings.Fields(command), "--token-file", file)...).expect(t, code, "", want)
 		}
 		o.run("login", "shop/web", "--jwt-file", file).expect(t, exitFailed, "", want)
 		o.env = append(o.env[:2:2], "JETON_TOKEN="+enrollment)
-		for _, command := range []string{"whoami", guard, proxy} {
-			o.run(strings.Fields(command)...).expect(t, exitFailed, "", want)
+		for command, code := range map[string]int{"whoami": exitFailed, guard: exitFailed, proxy: exitUsage} {
+			o.run(strings.Fields(command)...).expect(t, code, "", want)
 		}
 	})
 }

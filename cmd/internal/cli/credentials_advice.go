@@ -32,11 +32,22 @@ func (p *Program) refusedCredential(f ClientFlags) string {
 	return fmt.Sprintf("%s is not that of the user %s, or that user is unknown or disabled", password, cmp.Or(f.user, p.Getenv("JETON_USER"), "elastic"))
 }
 
+var errEnrollmentString = errors.New("that is an enrollment string, not a token: give it to 'jeton enroll DIRECTORY' on stdin; " +
+	"then use --identity DIRECTORY for a guard or a proxy, or --token-file DIRECTORY/token")
+
 // CheckNotEnrollment refuses an enrollment string that was given in place of a token or a JWT.
 func CheckNotEnrollment(value string) error {
 	if strings.HasPrefix(value, token.EnrollmentPrefix) {
-		return errors.New("that is an enrollment string, not a token: give it to 'jeton enroll DIRECTORY' on stdin; " +
-			"then use --identity DIRECTORY for a guard or a proxy, or --token-file DIRECTORY/token")
+		return errEnrollmentString
 	}
 	return nil
+}
+
+// LoginError returns the error for a login's unusable secret. A login that names no account is a usage error
+// unless its token names the account, which an enrollment string does not.
+func LoginError(err error, account string) error {
+	if account == "" && errors.Is(err, errEnrollmentString) {
+		return UsageErrorf("%v", err)
+	}
+	return err
 }

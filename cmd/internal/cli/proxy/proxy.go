@@ -172,7 +172,7 @@ func (o options) credential(ctx context.Context, p *cli.Program) (l client.Login
 	if err == nil && l.Account == "" {
 		l.Account, err = accountOf(ctx, l)
 	}
-	return l, err
+	return l, cli.LoginError(err, o.account)
 }
 
 // accountOf returns the account that the secret of a login names.

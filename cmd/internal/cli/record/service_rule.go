@@ -19,13 +19,10 @@ func (rulesFlag) Type() string { return "'NAME: KEY=VALUE,VALUE ...'" }
 func (rulesFlag) String() string { return "" }
 
 func (rules rulesFlag) Set(text string) error {
-	const example = "as in --rule 'web: accounts=shop/web,shop/app methods=GET'"
 	name, conditions, named := strings.Cut(text, ":")
 	switch {
 	case !named:
-		return errors.New("must begin with the rule's name and a colon, " + example)
-	case conditions == "":
-		return errors.New("has no conditions; put the whole rule in quotes, " + example)
+		return errors.New("must begin with the rule's name and a colon, as in --rule 'web: accounts=shop/web,shop/app methods=GET'")
 	case rules[name] != nil:
 		return errors.New("another --rule has the same name; give each rule its own")
 	}

@@ -169,7 +169,7 @@ func login(ctx context.Context, p *cli.Program, account string, o loginOptions) 
 	if o.cluster.TokenFile != "" {
 		token, err := p.ReadToken(o.cluster.TokenFile)
 		if err = cmp.Or(err, cli.CheckNotEnrollment(token)); err != nil {
-			return none, fmt.Errorf("--token-file: %w", err)
+			return none, cli.LoginError(fmt.Errorf("--token-file: %w", err), account)
 		}
 		if bearer, ok := jetontoken.ParseBearer(token); ok && account == "" {
 			account = bearer.Account()
