@@ -112,6 +112,9 @@ func TestFortyServicesMakeCompactPages(t *testing.T) {
 			}
 		}
 	}
+	b.do(chromedp.EmulateViewport(390, 720))
+	b.open(c.node.URL() + "/_console/services")
+	b.sees("no request seen") // a phone hides the other cells of such a row
 	for name, page := range map[string]string{
 		"services": "services", "service": orders, "unguarded": "service?service=billing/api", "audit": "audit",
 	} {
@@ -123,7 +126,7 @@ func TestFortyServicesMakeCompactPages(t *testing.T) {
 		b.illustrate(c, "console-service", orders, 900)
 		b.illustrate(c, "console-tokens", "tokens", 800)
 		b.illustrate(c, "console-audit", "audit", 745)
-		b.illustrate(c, "callers", orders, 704)
+		b.illustrate(c, "callers", orders, 698)
 	}
 }
 
