@@ -32,6 +32,9 @@ func Check(from io.Reader) (*Reader, error) {
 // always complete and survives a power cut. An existing file is kept unless replace is
 // set. Errors: ErrFileExists, those of Verify and of fill.
 func WriteFile(path string, replace bool, fill func(io.Writer) error) (meta Meta, size int64, err error) {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return Meta{}, 0, fmt.Errorf("%s is a directory: name a file in it", path)
+	}
 	if _, err := os.Lstat(path); err == nil && !replace {
 		return Meta{}, 0, fmt.Errorf("%s: %w", path, ErrFileExists)
 	}

@@ -97,7 +97,7 @@ func TestAnAccountOfTheFirstReleaseIsWrittenAsItWasThen(t *testing.T) {
 
 func TestOnlyARegularFileIsReplaced(t *testing.T) {
 	_, _, err := WriteFile(t.TempDir(), true, func(io.Writer) error { return errors.New("it began to write") })
-	if err == nil || !strings.Contains(err.Error(), "not a regular file") {
+	if err == nil || !strings.Contains(err.Error(), "is a directory") {
 		t.Errorf("%v", err)
 	}
 }

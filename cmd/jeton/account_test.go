@@ -54,7 +54,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 		}
 		done("apps/ci was disabled\n", "account", "disable", "apps/ci")
 		expectStatus(http.StatusUnauthorized, bearer)
-		done("apps/ci was replaced\n", "account", "create", "apps/ci", "--replace", "--role", "inventory-read,viewer")
+		run("account", "create", "apps/ci", "--replace", "--role", "inventory-read,viewer").expect(t, exitOK, "apps/ci was replaced\n", "the built-in role viewer")
 		expectStatus(http.StatusUnauthorized, bearer) // it is still disabled
 		if o := run("account", "show", "apps/ci", "-o", "json"); !strings.Contains(o.stdout, `"description": "builds the inventory"`) || !strings.Contains(o.stdout, `"updated_by": {`) {
 			t.Errorf("it lost its description, or who disabled it: %+v", o)
@@ -86,7 +86,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 		fails("role copy does not exist", "role", "show", "copy")
 
 		writeFile(t, file, "a-long-password\n")
-		done("jane was created\n", "user", "create", "jane", "--role", "viewer", "--new-password-file", file)
+		run("user", "create", "jane", "--role", "viewer", "--new-password-file", file).expect(t, exitOK, "jane was created\n", "the built-in role viewer")
 		fails("user jane already exists", "user", "create", "jane", "--new-password-file", file)
 		asJane := func(want int) {
 			t.Helper()
@@ -94,7 +94,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 				t.Errorf("as jane: %+v", o)
 			}
 		}
-		done("jane was replaced\n", "user", "create", "jane", "--role", "remote_monitoring_collector,viewer", "--replace")
+		run("user", "create", "jane", "--role", "remote_monitoring_collector,viewer", "--replace").expect(t, exitOK, "jane was replaced\n", "the built-in role viewer")
 		asJane(exitOK)
 		done("jane was disabled\n", "user", "disable", "jane")
 		asJane(exitFailed)

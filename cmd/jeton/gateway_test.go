@@ -67,7 +67,7 @@ func TestGatewayPrintsTheMatchingServicesAndSaysWhichItSkips(t *testing.T) {
 		}
 		for _, name := range []string{"nginx", "haproxy", "caddy", "apache", "traefik", "envoy", "gateway-api"} {
 			o := admin.run("gateway", name, "--services", "shop/*")
-			if o.code != exitOK || !strings.Contains(o.stdout, "shop/orders") || strings.Contains(o.stdout, "ledger") || !strings.Contains(o.stderr, "warning: skipped shop/draft: it needs both") {
+			if o.code != exitOK || !strings.Contains(o.stdout, "shop/orders") || strings.Contains(o.stdout, "ledger") || !strings.Contains(o.stderr, "warning: skipped shop/draft: it has no url and no upstream") {
 				t.Errorf("%s: %+v", name, o)
 			}
 		}

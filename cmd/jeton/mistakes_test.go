@@ -9,6 +9,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/program"
 	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
 )
 
 // typed splits a command line as a shell does, with single quotes only.
@@ -54,6 +55,13 @@ func TestAWrongCommandLineNamesTheMistake(t *testing.T) {
 			{create + "--rule web:accounts=shop/web methods=GET", "in quotes"},
 			{create + "--rule 'web: acounts=shop/web metods=GET'", "did you mean accounts=?\n  \"metods\" is not a key; did you mean methods=?"},
 			{create + "--rule 'web: roles=a' --rule 'web: roles=b'", "another --rule has the same name"},
+			{"token renew shop/web/host1", "jeton token rotate"},
+			{"account delete shop/web/host1", "jeton token revoke"},
+			{"account disable shop/web/host1", "jeton token revoke"},
+			{"account show shop/web/host1", "jeton token show"},
+			{"proxy a/b=8001 curl -s", "put -- before that command"},
+			{"proxy a/b=8001 curl --silent", "put -- before that command"},
+			{"dev go test -run", "put -- before that command"},
 		} {
 			jeton(t, nil, "", typed(mistake[0])...).expect(t, exitUsage, "", mistake[1])
 		}
@@ -98,9 +106,13 @@ func TestAWrongCommandLineHidesWhatCouldBeASecret(t *testing.T) {
 func TestARefusedChangeNamesTheMistake(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
+		o := operatorAt(t, nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}}).Nodes[0])
 		o.must("account", "create", "shop/web")
 		o.must("token", "create", "shop/web/host1")
+		o.must("service", "create", "shop/bare", "--rule", "web: accounts=shop/web")
+		o.must("service", "create", "shop/orders", "--service-url", "https://orders.example")
+		file := func(content string) string { return "'" + savedAs(t, content) + "'" }
+		dir, export, password := "'"+t.TempDir()+"'", file(o.must("export")), file("a-new-password")
 		const create = "service create shop/a "
 		for _, mistake := range [][2]string{
 			{"token create shop/web --renewable", "--expires"},
@@ -117,8 +129,64 @@ func TestARefusedChangeNamesTheMistake(t *testing.T) {
 			{create + "--service-url https://a.example:99999", "1 to 65535"},
 			{create + "--upstream http://a.example:http", "1 to 65535"},
 			{create + "--upstream localhost:8080", "http:// or https://"},
+			{"user create ann --password-file " + password, "--new-password-file"},
+			{"user password ann --password-file " + password, "--new-password-file"},
+			{"audit --user bob", "--account"},
+			{"token list --user bob", "--user says who runs the command"},
+			{"whoami --token unknown", "account may be disabled"},
+			{"apply -f " + file("services: {shop/b: {allow: [{accounts: shop/web}]}}"), "give each rule a name"},
+			{"apply -f " + file("accounts: [shop/b]"), "not a list"},
+			{"apply -f " + file(o.must("backup", "save", "-")), "jeton export --from-backup"},
+			{"export shpo", `did you mean "shop"?`},
+			{"export billing", "jeton account list"},
+			{"backup restore --dry-run " + export, "jeton apply -f"},
+			{"export --from-backup " + export, "jeton apply -f"},
+			{"backup save " + dir, "is a directory: name a file"},
+			{"backup save --force " + dir, "is a directory: name a file"},
+			{"token create shop/web --output-file " + dir, "is a directory: name a file"},
+			{"start --config " + export, "the directory that contains jeton.yml"},
+			{"issuer create a --issuer-url https://a.example --jwks-file " + file("-----BEGIN PUBLIC KEY-----"), "is PEM"},
+			{"gateway nginx --services shop/orders", "no upstream; an administrator sets it with 'jeton service update --upstream'"},
+			{"gateway nginx --services shop/bare", "--service-url"},
+			{"gateway nginx --services shop/*", "was skipped"},
+			{"user delete kibana", "jeton user disable"},
+			{"user update kibana --role superuser", "jeton user create"},
+			{"role update viewer --application shop:read", "jeton role create"},
+			{"role delete viewer", "jeton role create"},
+			{"account create elastic/web", "choose a different namespace"},
+			{"role create a --file " + file(`{"clutser":[]}`), "jeton role show superuser"},
+			{"proxy shop/bare=0 --token-file " + file(o.must("token", "create", "shop/web")), "--service-url"},
 		} {
 			o.run(typed(mistake[0])...).expect(t, exitFailed, "", mistake[1])
+		}
+	})
+}
+
+func TestAUselessInputIsAcceptedWithAWarning(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o := operatorAt(t, nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}}).Nodes[0])
+		o.must("account", "create", "shop/old")
+		o.must("account", "disable", "shop/old")
+		const gateway = "gateway nginx --upstream http://127.0.0.1:8080 --require account=shop/a --require account=shop/b"
+		for _, mistake := range [][2]string{
+			{"token create shop/old/a", "jeton account enable shop/old"},
+			{"token create shop/old/b --enroll", "jeton account enable shop/old"},
+			{"token rotate shop/old/a", "jeton account enable shop/old"},
+			{"service create shop/a --service-url http://0.0.0.0:8080", "listen address"},
+			{"service update shop/a --service-url http://[::]:8080", "listen address"},
+			{"audit --action revoke", "delete_service_token"},
+			{"audit --account shop", "'shop/*'"},
+			{"audit --service orders", "'shop/*'"},
+			{gateway, "separated by commas"},
+			{gateway + " --node http://127.0.0.1:9200", "separated by commas"},
+			{"user create ann --role viewer", "no access to Jeton"},
+			{"account create shop/web --role viewer", "no access to Jeton"},
+			{"role-mapping create staff --group staff --role editor", "no access to Jeton"},
+		} {
+			if got := o.run(typed(mistake[0])...); got.code != exitOK || !strings.Contains(got.stderr, mistake[1]) {
+				t.Errorf("%s: exit code %d, want %q in\n%s", mistake[0], got.code, mistake[1], got.stderr)
+			}
 		}
 	})
 }

@@ -95,7 +95,7 @@ func TestEveryAcceptedNameWorksAndTouchesNothingElse(t *testing.T) {
 			o.paste(o.run("user", "disable", "--", name).stderr)
 			o.must("user", "disable", "--", name)
 			o.run("user", "create", "--", name).expect(t, exitFailed, "", "already exists")
-			o.run("user", "create", "--replace", "--role", name, "--role", "viewer,kim", "--", name).expect(t, exitOK, name+" was replaced\n", "")
+			o.run("user", "create", "--replace", "--role", name, "--role", "viewer,kim", "--", name).expect(t, exitOK, name+" was replaced\n", "the built-in role viewer")
 			o.must("user", "password", "--", name)
 			if u := o.user(name); u.Enabled || !slices.Equal(u.Roles, []string{name, "viewer", "kim"}) {
 				t.Errorf("user %s is %+v", name, u)

@@ -69,7 +69,7 @@ func TestAValueIsNotLostIfItsFileCannotBeReplacedAfterAll(t *testing.T) {
 func TestRolesNarrowANewToken(t *testing.T) {
 	const account = "/_security/service/apps/ci"
 	a := newAPI(t, map[string]string{
-		"GET " + account: `{"apps/ci":{"roles":["read","write"]}}`,
+		"GET " + account: `{"apps/ci":{"enabled":true,"roles":["read","write"]}}`,
 		"POST " + account + "/credential/token/t": newValue,
 	})
 	for role, want := range map[string]struct{ body, stderr string }{
@@ -78,8 +78,9 @@ func TestRolesNarrowANewToken(t *testing.T) {
 		"reed": {`{"roles":["reed"]}`, "warning: apps/ci does not have the role reed"},
 	} {
 		o := a.run(t, "token", "create", "apps/ci", "t", "--role", role)
-		if o.code != exitOK || !strings.Contains(o.stderr, want.stderr) || !strings.HasSuffix(a.lastRequest(), want.body) {
-			t.Errorf("--role %q: %+v after %s", role, o, a.lastRequest())
+		creation := a.requests[len(a.requests)-2] // the last request asks whether the account is disabled
+		if o.code != exitOK || !strings.Contains(o.stderr, want.stderr) || !strings.HasSuffix(creation, want.body) {
+			t.Errorf("--role %q: %+v after %s", role, o, creation)
 		}
 	}
 }

@@ -94,8 +94,12 @@ func (v *values) rank(url address) int {
 func (v *values) serviceSite(service Service) (site, error) {
 	parts := serviceURL.FindStringSubmatch(service.URL)
 	switch {
-	case service.URL == "" || service.Upstream == "":
-		return site{}, errors.New("it needs both a url and an upstream, which an administrator sets")
+	case service.URL == "" && service.Upstream == "":
+		return site{}, errors.New("it has no url and no upstream; an administrator sets them with 'jeton service update --service-url URL --upstream URL'")
+	case service.URL == "":
+		return site{}, errors.New("it has no url; an administrator sets it with 'jeton service update --service-url'")
+	case service.Upstream == "":
+		return site{}, errors.New("it has no upstream; an administrator sets it with 'jeton service update --upstream'")
 	case !serviceName.MatchString(service.Name) || parts == nil:
 		return site{}, errors.New("its name or its url has characters that a gateway cannot take")
 	}

@@ -25,8 +25,8 @@ func TestAServiceThatCannotBeServedChangesNoOtherEntry(t *testing.T) {
 		service     Service
 		listen, why string
 	}{
-		{service("a/a", "", upstream), "", "needs both a url and an upstream"},
-		{service("a/a", "https://a.example", ""), "", "needs both a url and an upstream"},
+		{service("a/a", "", upstream), "", "has no url;"},
+		{service("a/a", "https://a.example", ""), "", "has no upstream;"},
 		{service("a/a", "http://a.example:443", upstream), "", "other services use port 443 for https"},
 		{service("a/a", "http://a.example:8081", upstream), "", "would both listen on port 8081"},
 		{service("a/a", "http://a.example:8080", upstream), "", "would both listen on port 8080"},

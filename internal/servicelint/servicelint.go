@@ -52,6 +52,9 @@ func Warnings(s service.Service) (warnings []string) {
 	if open != "" {
 		warnings = append(warnings, open)
 	}
+	if u, err := url.Parse(s.URL); err == nil && (u.Hostname() == "0.0.0.0" || u.Hostname() == "::") {
+		warnings = append(warnings, "[url] has a listen address, which other machines cannot reach: give the host name or address that callers use")
+	}
 	warnings = append(warnings, foreign("[public]", s.Public, spelling.Path)...)
 	public := parsed(s.Public)
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {

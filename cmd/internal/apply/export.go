@@ -15,6 +15,7 @@ import (
 
 	"jeton/client"
 	"jeton/internal/resource"
+	"jeton/internal/text/levenshtein"
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/yamltext"
 )
@@ -34,10 +35,11 @@ func Export(actual client.Configuration, namespaces []string) ([]byte, error) {
 			file.HeadComment = "This file lacks records of kinds that this release does not know: upgrade jeton to export them."
 			continue
 		}
+		found[id.namespace()] = true
 		if len(namespaces) > 0 && !slices.Contains(namespaces, id.namespace()) {
 			continue
 		}
-		found[id.namespace()], nodes[id] = true, objectNode(essence(r.Kind, r.Body), keysOf(r.Kind))
+		nodes[id] = objectNode(essence(r.Kind, r.Body), keysOf(r.Kind))
 		parent, name := id.parent(), r.Name
 		list := ID{r.Kind, parent.Name}
 		lists[list] = cmp.Or(lists[list], mapping())
@@ -53,7 +55,11 @@ func Export(actual client.Configuration, namespaces []string) ([]byte, error) {
 			return nil, fmt.Errorf("%s is not a namespace: give the part of an account's name before the slash", quote(namespace))
 		}
 		if !found[namespace] {
-			return nil, fmt.Errorf("the namespace %s has no accounts that you may see", quote(namespace))
+			advice := "check its spelling in 'jeton account list'"
+			if near := levenshtein.Nearest(namespace, slices.Sorted(maps.Keys(found)), 2); near != "" {
+				advice = "did you mean " + quote(near) + "?"
+			}
+			return nil, fmt.Errorf("the namespace %s has no accounts that you may see; %s", quote(namespace), advice)
 		}
 	}
 	for _, section := range sections() {

@@ -113,6 +113,10 @@ func (r *reader) read(f File) (content bool) {
 	if e, ok := errors.AsType[*localfile.EncodingError](err); ok {
 		r.failAt(e.Line, "the line "+e.Err.Error())
 	}
+	if strings.HasPrefix(text, "jeton-backup ") {
+		r.failAt(1, "the file is a backup: convert it with `jeton export --from-backup`, or use `jeton backup restore`")
+		return true
+	}
 	if r.items += itemsIn(text); r.items > maxItems {
 		r.stop(0, fmt.Sprintf("the files have more than %d keys and list items together: apply them one namespace at a time", maxItems))
 		return true

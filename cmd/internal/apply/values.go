@@ -17,7 +17,9 @@ import (
 func (r *reader) members(name string, n *yaml.Node) iter.Seq2[*yaml.Node, *yaml.Node] {
 	return func(yield func(key, value *yaml.Node) bool) {
 		if n.Kind != yaml.MappingNode {
-			if !yamltext.IsNull(n) {
+			if n.Kind == yaml.SequenceNode {
+				r.fail(n, "%s must be a map, not a list: write lines of the form `key: value`, without dashes", name)
+			} else if !yamltext.IsNull(n) {
 				r.fail(n, "%s must be a map, with lines of the form `key: value`", name)
 			}
 			return
@@ -143,6 +145,10 @@ func (r *reader) narrowing(name string, n *yaml.Node) any {
 func (r *reader) rules(f resource.Field, n *yaml.Node) map[string]object {
 	if yamltext.IsNull(n) {
 		r.fail(n, "%s has no value: write {} for no rules", f.Key)
+	}
+	if n.Kind == yaml.SequenceNode {
+		r.fail(n, "%s must be a map, not a list: give each rule a name, as in `web: {accounts: [shop/web]}`", f.Key)
+		return nil
 	}
 	rules := map[string]object{}
 	for name, value := range r.members(f.Key, n) {

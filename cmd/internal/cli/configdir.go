@@ -51,17 +51,22 @@ func (p *Program) SettingsDir(c ConfigFlags) (string, error) {
 	if !p.IsConfigDirNamed(c) && errors.Is(err, fs.ErrNotExist) {
 		return dir, nil
 	}
+	if errors.Is(err, errConfigIsFile) {
+		return "", fmt.Errorf("--config or JETON_PATH_CONF: %w", err)
+	}
 	if err != nil {
 		return "", fmt.Errorf("the config directory cannot be used: %w; correct --config or JETON_PATH_CONF, or create the directory", err)
 	}
 	return dir, nil
 }
 
+var errConfigIsFile = errors.New("is not a directory; name the directory that contains jeton.yml")
+
 // CheckConfigDir returns nil if dir is a directory.
 func CheckConfigDir(dir string) error {
 	info, err := os.Stat(dir)
 	if err == nil && !info.IsDir() {
-		return &fs.PathError{Op: "open", Path: dir, Err: errors.New("is not a directory")}
+		return &fs.PathError{Op: "open", Path: dir, Err: errConfigIsFile}
 	}
 	return err
 }

@@ -212,7 +212,7 @@ func (p *Program) WithWaitingClient(f *ClientFlags, run func(ctx context.Context
 				"to sign in again, or to see why you cannot, run: %s", c.Base(), c.Command("jeton login", "")), err}
 		}
 		p.warnRefusedPassword(c.Authorization)
-		return fmt.Errorf("%w; check the credentials for %s: %s", err, c.Base(), p.refusedCredential(*f))
+		return fmt.Errorf("%w; check the credentials for %s: %s%s", err, c.Base(), p.refusedCredential(*f), mistakenCredentialFlag(cmd, *f))
 	}
 }
 

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"jeton/security/token"
 )
 
 // RefusedTokenAdvice follows a node's refusal of a token. A node does not tell an unauthenticated client the reason.
-const RefusedTokenAdvice = "may be incomplete, expired, revoked or from a different cluster; an administrator can find out with 'jeton token inspect --value-file'"
+const RefusedTokenAdvice = "may be incomplete, expired, revoked or from a different cluster, or its account may be disabled; an administrator can find out with 'jeton token inspect --value-file'"
 
 // refusedCredential names the credential that authorization has chosen, and what may be wrong with it.
 func (p *Program) refusedCredential(f ClientFlags) string {
@@ -30,6 +32,19 @@ func (p *Program) refusedCredential(f ClientFlags) string {
 		password += " in JETON_PASSWORD"
 	}
 	return fmt.Sprintf("%s is not that of the user %s, or that user is unknown or disabled", password, cmp.Or(f.user, p.Getenv("JETON_USER"), "elastic"))
+}
+
+// mistakenCredentialFlag returns a line to append if a refused credential may have been meant as the command's input.
+func mistakenCredentialFlag(cmd *cobra.Command, f ClientFlags) string {
+	switch newPassword := cmd.Flag("new-password-file"); {
+	case f.PasswordFile != "" && newPassword != nil && !newPassword.Changed:
+		return "\n--password-file is for your own password; give the new password with --new-password-file"
+	case f.user != "" && cmd.Name() == "audit":
+		return "\n--user says who runs the command; to see the events of a user, give --account"
+	case f.user != "" && cmd.Name() == "list":
+		return "\n--user says who runs the command; --help shows how to filter the list"
+	}
+	return ""
 }
 
 var errEnrollmentString = errors.New("that is an enrollment string, not a token: give it to 'jeton enroll DIRECTORY' on stdin; " +

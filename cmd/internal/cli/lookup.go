@@ -31,6 +31,16 @@ func (c *Client) MissingAccount(ctx context.Context, name string) error {
 	return nil
 }
 
+// WarnDisabled says that a new credential will be refused, if its account is known to be disabled.
+func (p *Program) WarnDisabled(ctx context.Context, c *Client, account string) {
+	if Selection(account).NamesBuiltIn() { // it cannot be disabled
+		return
+	}
+	if a, err := c.Account(ctx, account); err == nil && a.Disabled {
+		p.Notef("warning: the account %s is disabled, so its credentials are refused until you run: %s", account, c.Command("jeton account enable", "", account))
+	}
+}
+
 // MissingError says that an account, a role or a user does not exist, and what to do.
 type MissingError struct{ Kind, Name, Advice string }
 

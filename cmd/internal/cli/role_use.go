@@ -15,13 +15,16 @@ func (c *Client) RoleNames(ctx context.Context) ([]string, error) {
 	return names, c.Explained(err)
 }
 
-// WarnMissingRoles names roles that do not exist. They may be created later.
+// WarnMissingRoles names roles that do not exist, which may be created later, and built-in roles whose names mislead.
 func (p *Program) WarnMissingRoles(ctx context.Context, c *Client, names []string) {
 	if len(names) == 0 {
 		return
 	}
 	known, unlisted := c.RoleNames(ctx)
 	for _, name := range names {
+		if name == "viewer" || name == "editor" {
+			p.Notef("warning: the built-in role %s comes from Elasticsearch, and gives no access to Jeton's commands or console; for that, see 'jeton role create --help'", name)
+		}
 		if slices.Contains(known, name) {
 			continue
 		}

@@ -41,7 +41,7 @@ func failureText(err error) string {
 	if set := exclusiveFlags.FindStringSubmatch(err.Error()); set != nil {
 		return "give only one of --" + strings.ReplaceAll(set[1], " ", " and --")
 	}
-	return err.Error() + systemAdvice(err)
+	return err.Error() + systemAdvice(err) + nextStep(err.Error())
 }
 
 // missingArgument names the first argument of the usage line. No command needs more than one.
@@ -125,15 +125,20 @@ func ParseError(cmd *cobra.Command, err error) string {
 }
 
 func unknownFlag(cmd *cobra.Command, e *pflag.NotExistError) string {
+	dashAdvice, commandAdvice := "; if this is a name that begins with a dash, put -- before it", ""
+	if strings.Contains(cmd.Use, "-- COMMAND") && cmd.Flags().NArg() > 0 {
+		commandAdvice = "\nif the flag belongs to a command that jeton should run, put -- before that command"
+		dashAdvice = ""
+	}
 	if letters := e.GetSpecifiedShortnames(); letters != "" {
 		name := fmt.Sprintf("-%.1s", e.GetSpecifiedName())
 		if long := flagName.FindString(letters); cmd.Flag(long) != nil {
 			name = "-" + long
 		}
-		return "unknown flag: " + name + cmp.Or(flagAdvice(cmd, name), "; if this is a name that begins with a dash, put -- before it"+flagList(cmd))
+		return "unknown flag: " + name + cmp.Or(flagAdvice(cmd, name), dashAdvice+flagList(cmd)) + commandAdvice
 	}
 	name := flagName.FindString(safetext.Redact(e.GetSpecifiedName()))
-	return "unknown flag: --" + name + unexpected(strings.TrimPrefix(e.GetSpecifiedName(), name)) + cmp.Or(flagAdvice(cmd, "--"+name), flagList(cmd))
+	return "unknown flag: --" + name + unexpected(strings.TrimPrefix(e.GetSpecifiedName(), name)) + cmp.Or(flagAdvice(cmd, "--"+name), flagList(cmd)) + commandAdvice
 }
 
 func missingValue(f *pflag.Flag) string {

@@ -28,6 +28,8 @@ type Reserved struct {
 func Reserve(path string) (*Reserved, error) {
 	existing, err := os.Stat(path)
 	switch {
+	case err == nil && existing.IsDir():
+		return nil, errors.New("it is a directory: name a file in it")
 	case err == nil && !existing.Mode().IsRegular():
 		return nil, errors.New("it is not a regular file")
 	case err != nil && !errors.Is(err, fs.ErrNotExist):

@@ -45,6 +45,8 @@ func explain(text string, e *json.SyntaxError) (at int, cause string) {
 		return at, `has a string that is not closed, or a line break or tab in a string; write those as \n and \t`
 	case strings.Contains(e.Error(), "max depth"):
 		return at, "is nested too deeply"
+	case strings.HasPrefix(strings.TrimLeft(text, space), "-----BEGIN"):
+		return at, "is PEM, not JSON; if you need a key set (JWKS), download it from the issuer's jwks_uri, or convert the public key to one"
 	case begins("//", "/*", "#"):
 		return at, "has a comment, which JSON does not allow; remove it"
 	case begins("```", "~~~"):

@@ -72,7 +72,15 @@ each node that may lack events, and says before which time.
 		if err != nil {
 			return c.Explained(err)
 		}
-		return printAudit(p, output, result)
+		if err := printAudit(p, output, result); err != nil || len(result.Events) > 0 {
+			return err
+		}
+		if action != "" {
+			p.Notef("note: no event matches; --action takes the log's names, which differ from the commands': revoking a token is delete_service_token, and creating or updating a service is put_service; --only changes without --action shows the names")
+		} else if name := account + service; name != "" && !strings.ContainsAny(name, "/*") {
+			p.Notef("note: no event matches; for an account or a service, give the whole name, or a pattern such as 'shop/*'")
+		}
+		return nil
 	})
 	return cmd
 }

@@ -141,11 +141,15 @@ func printGateway(p *cli.Program, name string, o gateway.Options) error {
 	for _, skipped := range config.Skipped {
 		p.Notef("warning: %s", cli.Visible(skipped))
 	}
-	if errors.Is(err, gateway.ErrNoServices) {
+	switch {
+	case errors.Is(err, gateway.ErrNoServices) && len(config.Skipped) > 0:
+		return fmt.Errorf("%w: every matching service was skipped; correct what the warnings name", err)
+	case errors.Is(err, gateway.ErrNoServices):
 		return fmt.Errorf("%w: --services %s matches %d of those that you may see; jeton service list shows them", err, cli.Visible(o.Pattern), len(o.Services))
-	} else if err != nil {
+	case err != nil:
 		return cli.UsageErrorf("%v", err)
 	}
+	warnRepeatedAccount(p, config.Require)
 	if _, err := fmt.Fprint(p.Stdout, config.Text); err != nil {
 		return err
 	}

@@ -65,11 +65,11 @@ func (x *process) logIn(ctx context.Context, s *tokenSource, p port, outlast boo
 	}
 	target := cmp.Or(p.to, g.recorded)
 	if target == nil {
-		remedy := "ask its owner"
+		remedy := "its owner can see which with 'jeton service show'"
 		if x.me != nil {
 			remedy = "its owner must list one of your roles, which 'jeton whoami' shows, in a rule with people"
 		}
-		return nil, recordError{fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: %s; if only the url is missing, give its address with --to %[1]s=URL", p.service, x.caller(), remedy)}
+		return nil, recordError{fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: %s; if only the url is missing, set it with 'jeton service update --service-url', or give its address with --to %[1]s=URL", p.service, x.caller(), remedy)}
 	}
 	if err := x.checkEncrypted(target); err != nil && p.to == nil {
 		return nil, recordError{err}

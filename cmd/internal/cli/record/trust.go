@@ -25,7 +25,9 @@ text, and a name that begins with / is a JSON pointer to a nested claim.
 A trust that would admit other people's workloads is refused.`,
 		updateHelp: "--claim replaces all of its claims, and --role all of its roles.\nThe access tokens that were obtained through it are revoked.",
 		after: func(ctx context.Context, c *cli.Client, name string, given, _ resource.Body) {
-			warnForeignRoles(ctx, g.p, c, g.kind.Owner(g.kind.Split(name)), resource.Value[[]string](given, "roles"))
+			account := g.kind.Owner(g.kind.Split(name))
+			g.p.WarnDisabled(ctx, c, account)
+			warnForeignRoles(ctx, g.p, c, account, resource.Value[[]string](given, "roles"))
 		},
 	})
 }

@@ -76,6 +76,7 @@ one machine makes the secret itself.`,
 			return cli.MissingOr(ctx, err, c.Account, args[0])
 		}
 		warnRenewsPastDate(p, expires, token)
+		defer p.WarnDisabled(ctx, c, args[0]) // the secret must not wait for another request
 		return printToken(p, c, output, "created", args[0], token)
 	}))
 	return cmd
@@ -174,6 +175,7 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 		if err := printToken(p, c, output, "rotated", args[0], token); err != nil {
 			return err
 		}
+		p.WarnDisabled(ctx, c, args[0])
 		if expires == "" && !token.Renewable && !token.Expires.IsZero() && time.Until(token.Expires) < ExpiresSoon {
 			p.Notef("warning: the new secret expires %s; to extend the token, first deliver this secret, then rotate it again with --expires", cli.Minute(cli.UnixMilli(token.Expires)))
 		}

@@ -32,7 +32,12 @@ The previous secret stays beside the file, in .NAME.previous, until it expires. 
 the cluster forget the last renewal, the command repeats it, and the file's secret works again.
 
 With --identity, the command also updates the directory when the cluster's CA or members change.`,
-		Args: cobra.NoArgs,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(cli.SplitName(args)) == 2 && !cli.Exists(args[0]) {
+				return cli.UsageErrorf("this command takes no name: a token's holder runs it with --token-file; to give a named token a new secret, use 'jeton token rotate', with --expires to extend its life")
+			}
+			return cobra.NoArgs(cmd, args)
+		},
 	}
 	path := cmd.Flags().String("token-file", "", "`file` with the token")
 	cli.KeepSpelling(cmd.Flags(), "file", "token-file")
