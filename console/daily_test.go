@@ -137,7 +137,7 @@ func TestTheAuditPageReadsAllNodes(t *testing.T) {
 				return nil
 			})
 		}
-		says("audit", "The history in the searched logs begins at 20")
+		says("audit", "The continuous history in the searched logs begins at 20")
 		says("audit?show=logins", "elastic signed in to the console")
 		says("audit", "From the logs of node0 (since 20")
 		says("audit?show=all&action=authentication_success", "The result is incomplete: node0 may lack authentication_success")

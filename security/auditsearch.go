@@ -78,7 +78,7 @@ func (s *Service) SearchAudit(ctx context.Context, who Identity, q audit.Query) 
 	if q.RequestID != "" && len(result.Records) == 0 {
 		result.Notes = append(result.Notes, "a request that got a 503, or that a guard decided or aborted by itself, is only in the access log of its guard or gateway")
 	}
-	if history := auditsearch.History(s.state.Current(), merged.Begins); history != "" {
+	if history := auditsearch.History(s.state.Current(), merged.Gaps); history != "" {
 		result.Notes = append(result.Notes, history)
 	}
 	return result, nil

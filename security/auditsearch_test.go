@@ -32,19 +32,19 @@ func TestASearchOfTheAuditLogNamesTheNodesThatItMisses(t *testing.T) {
 	}
 }
 
-func TestASearchDoesNotGuessWhereAnOlderReleasesHistoryBegins(t *testing.T) {
+func TestTheHistoryBeginsAtTheFirstStartOrTheLastDeletion(t *testing.T) {
 	here, second, third := threeNodes(t)
-	responds := func(body string) func(context.Context, []byte) ([]byte, error) {
-		return func(context.Context, []byte) ([]byte, error) { return []byte(body), nil }
+	lacks := func(cause audit.Cause, before string) func(context.Context, []byte) ([]byte, error) {
+		return func(context.Context, []byte) ([]byte, error) {
+			return []byte(`{"gaps":[{"cause":"` + string(cause) + `","before":"` + before + `T00:00:00Z"}]}`), nil
+		}
 	}
-	second.Answers[topicAudit] = responds(`{"begins":"2026-02-01T00:00:00Z"}`)
-	for body, want := range map[string][]string{
-		`{"begins":"2026-01-01T00:00:00Z"}`:            {"the history in the searched logs begins at 2026-01-01T00:00:00Z"},
-		`{"gaps":[{"before":"2026-01-01T00:00:00Z"}]}`: nil,
-	} {
-		third.Answers[topicAudit] = responds(body)
+	second.Answers[topicAudit] = lacks(audit.NewNode, "2026-01-01")
+	for cause, day := range map[audit.Cause]string{audit.NewNode: "2026-01-01", audit.RolledAway: "2026-02-01"} {
+		third.Answers[topicAudit] = lacks(cause, "2026-02-01")
+		want := []string{"the continuous history in the searched logs begins at " + day + "T00:00:01Z"}
 		if result, err := here.SearchAudit(t.Context(), elastic, audit.Query{}); err != nil || !slices.Equal(result.Notes, want) {
-			t.Errorf("%s: %q, %v", body, result.Notes, err)
+			t.Errorf("%s: %q, %v", cause, result.Notes, err)
 		}
 	}
 }

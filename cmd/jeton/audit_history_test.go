@@ -27,7 +27,7 @@ func TestAReplacedNodeTakesItsAuditHistoryAlongAndTheCommandsSaySo(t *testing.T)
 			begins := func(want time.Time, lacks bool) {
 				t.Helper()
 				got := next.run("audit", "--only", "changes", "-o", "json")
-				note := regexp.MustCompile(`the history .* begins at (\S+Z).*`).FindStringSubmatch(got.stderr)
+				note := regexp.MustCompile(`history .* begins at (\S+Z).*`).FindStringSubmatch(got.stderr)
 				if note == nil || !strings.Contains(got.stdout, note[0]) {
 					t.Fatalf("the text and the JSON must say where the history begins: %s", got.stderr)
 				}
@@ -66,7 +66,7 @@ func TestTheAuditHistoryBeginsLaterOnceItsFileIsDeleted(t *testing.T) {
 			t.Fatal(err)
 		}
 		deleted := time.Now().UTC().Format(time.RFC3339)
-		got := w.do("audit --only refusals --action authentication_failed")
+		got := w.do("audit --only refusals")
 		if _, begins, _ := strings.Cut(got.stderr, "begins at "); begins < deleted {
 			t.Errorf("want a history from %s: %+v", deleted, got)
 		}

@@ -112,15 +112,6 @@ func (l *Log) gaps(q Query) []Gap {
 	return gaps
 }
 
-// begins returns the time of the oldest line, or the earlier start of a log that still has its first line.
-func (l *Log) begins() time.Time {
-	oldest := l.oldest()
-	if c := l.coverage.Load(); c != nil && c.Since.Before(oldest) && (c.First.IsZero() || !oldest.After(c.First)) {
-		return c.Since
-	}
-	return oldest
-}
-
 // oldest returns the time of the oldest line, or the present if there is none.
 func (l *Log) oldest() time.Time {
 	files, _ := l.out.rolled() // Search reports the error

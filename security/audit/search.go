@@ -21,8 +21,6 @@ type Found struct {
 	Unsearched time.Time
 	// Gaps say which events the log may lack. They may end before the time that was searched.
 	Gaps []Gap
-	// Begins is how far back the searched files reach, or zero if that is unknown.
-	Begins time.Time
 }
 
 // maxFound limits the lines of a result, in bytes.
@@ -39,7 +37,6 @@ func (l *Log) Search(ctx context.Context, q Query) (Found, error) {
 	}
 	found, err := l.searchFiles(ctx, q)
 	found.Gaps = append(found.Gaps, l.gaps(q)...) // last, because files may be deleted during the search
-	found.Begins = l.begins()
 	return found, err
 }
 
@@ -197,9 +194,6 @@ func Merge(limit int, results ...Found) (all Found) {
 	var cutOff time.Time
 	for _, f := range results {
 		all.Records, all.Gaps = append(all.Records, f.Records...), append(all.Gaps, f.Gaps...)
-		if all.Begins.IsZero() || !f.Begins.IsZero() && f.Begins.Before(all.Begins) {
-			all.Begins = f.Begins
-		}
 		if f.Unsearched.After(all.Unsearched) {
 			all.Unsearched = f.Unsearched
 		}

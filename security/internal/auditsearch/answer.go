@@ -42,7 +42,6 @@ type auditAnswer struct {
 	Lines      []json.RawMessage `json:"lines"`
 	More       bool              `json:"more,omitempty"`
 	Unsearched time.Time         `json:"unsearched,omitzero"`
-	Begins     time.Time         `json:"begins,omitzero"`
 	Error      string            `json:"error,omitempty"`
 	Gaps       []audit.Gap       `json:"gaps,omitempty"` // an older release sends none
 	// Summaries is false for a release that records nothing about the requests that guards admit.
@@ -75,7 +74,7 @@ func Answer(ctx context.Context, searcher Searcher, body []byte) ([]byte, error)
 		gaps = p.Prepare(ctx, q)
 	}
 	found, err := searcher.Search(ctx, q)
-	answer := auditAnswer{More: found.More, Unsearched: found.Unsearched, Begins: found.Begins, Gaps: append(found.Gaps, gaps...), Summaries: true}
+	answer := auditAnswer{More: found.More, Unsearched: found.Unsearched, Gaps: append(found.Gaps, gaps...), Summaries: true}
 	if err != nil {
 		answer.Error = err.Error()
 	}

@@ -1,6 +1,7 @@
 package auditsearch
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -41,9 +42,6 @@ func Merge(state *fsm.State, q audit.Query, answers []peer.Answer) (merged audit
 	replaced := hadOtherNodes(state)
 	for i, found := range all {
 		nodes[i].noteGaps(found.Gaps, q.Since, replaced)
-		if found.Begins.IsZero() && len(found.Gaps)+len(found.Records) > 0 {
-			merged.Begins = time.Time{} // an older release does not say how far back its log reaches
-		}
 	}
 	slices.SortFunc(nodes, func(a, b AuditNode) int { return strings.Compare(a.Name, b.Name) })
 	return merged, nodes
@@ -55,10 +53,19 @@ func hadOtherNodes(state *fsm.State) bool {
 
 // History returns a sentence on where the searched history begins, or "" if nothing is known. The state does not
 // record when a node was removed, so the sentence cannot say until when that node's events are missing.
-func History(state *fsm.State, begins time.Time) string {
+func History(state *fsm.State, gaps []audit.Gap) string {
+	var started, deleted time.Time // the first start of a log, and the end of the last deleted file
+	for _, g := range gaps {
+		switch {
+		case g.Cause == audit.RolledAway && g.Before.After(deleted):
+			deleted = g.Before
+		case (g.Cause == audit.NewNode || g.Cause == audit.NotOn) && (started.IsZero() || g.Before.Before(started)):
+			started = g.Before
+		}
+	}
 	var facts []string
-	if !begins.IsZero() {
-		facts = append(facts, "begins at "+begins.UTC().Format(time.RFC3339))
+	if begins := cmp.Or(deleted, started); !begins.IsZero() {
+		facts = append(facts, "begins at "+begins.Add(time.Second).UTC().Format(time.RFC3339)) // rounded up, as in noteGaps
 	}
 	if hadOtherNodes(state) {
 		facts = append(facts, "lacks what removed or replaced nodes recorded in their own files")
@@ -66,7 +73,7 @@ func History(state *fsm.State, begins time.Time) string {
 	if facts == nil {
 		return ""
 	}
-	return "the history in the searched logs " + strings.Join(facts, ", and ")
+	return "the continuous history in the searched logs " + strings.Join(facts, ", and ")
 }
 
 // noteGaps makes the node's result partial if it may lack events after since.
@@ -118,7 +125,7 @@ func readAuditAnswer(a peer.Answer, q audit.Query, hasServices bool) (audit.Foun
 	case answer.Off:
 		return audit.Found{}, is(AuditOff, "has no audit log: start it with xpack.security.audit.enabled=true")
 	}
-	found := audit.Found{More: answer.More, Gaps: answer.Gaps, Begins: answer.Begins}
+	found := audit.Found{More: answer.More, Gaps: answer.Gaps}
 	if !hasServices {
 		found.Gaps = slices.DeleteFunc(slices.Clone(found.Gaps), func(g audit.Gap) bool { return g.Cause == audit.NoSummaries })
 	}
