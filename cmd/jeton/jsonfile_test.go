@@ -23,6 +23,10 @@ func TestEveryCommandThatReadsJSONNamesACommentOrAFence(t *testing.T) {
 				o.run(append(command, savedAs(t, file))...).expect(t, exitFailed, "", want)
 			}
 		}
+		for _, role := range []string{`{"run_as": ["a", /*our user*/ "b"]}`, `{"cluster": ["monitor",], "run_as": ["a", // ours` + "\n" + `"b"]}`} {
+			o.run("apply", "-f", savedAs(t, `{"roles": {"r": `+role+`}}`)).expect(t, exitFailed, "", "has a comment")
+		}
+		o.must("apply", "-f", savedAs(t, `{"services": {"shop/z": {"public": [/* # all`+"\n, /*/a/*]}}}"))
 		o.run("apply", "-f", savedAs(t, "roles:\n  // ours\n  r: {}\n")).expect(t, exitFailed, "", "begins with //")
 	})
 }

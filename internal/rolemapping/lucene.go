@@ -9,7 +9,7 @@ import (
 var quotedText = regexp.MustCompile(`(?s)\\Q.*?\\E|\\[pPx]\{\w+\}|\\[^.]|\[\^?\]?(?:\[:\w+:\]|\\.|[^]\\])*\]`)
 
 // addressAt matches an @ between a name and a domain, where the author means the character.
-var addressAt = regexp.MustCompile(`([\pL\pN*+?)}])@((?:[\pL\pN(][^@.]*)?\.)`)
+var addressAt = regexp.MustCompile(`([\pL\pN*+?)}])@([\pL\pN(.][^@]*\.[\pL(])`)
 
 // luceneDifferences lists the syntax that both Go and Lucene accept, but read differently. Stored mappings may have
 // this syntax, so Parse cannot refuse it as it refuses luceneOperator.
@@ -18,7 +18,7 @@ var luceneDifferences = []struct {
 	inLucene, advice string
 }{
 	{regexp.MustCompile(`(")`), "quotes a string", `remove the quotes, or write \" for the character`},
-	{regexp.MustCompile(`(@)`), "matches any text", `write .* for any text, or \@ for the character`},
+	{regexp.MustCompile(`(@)`), "matches any text", `write \@ for the character, or .* only if you mean any text`},
 	{regexp.MustCompile(`(#)`), "matches nothing", `write \# for the character`},
 	{regexp.MustCompile(`([+}]\?)`), "makes a repetition optional", "write (x+)? for that, or remove the ?"},
 	{regexp.MustCompile(`[^(|):](\^)`), "is a character", `write \^`},

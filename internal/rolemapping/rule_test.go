@@ -191,9 +191,9 @@ func FuzzKnowingLessNeverGrantsMore(f *testing.F) {
 func TestAnExpressionThatLuceneReadsDifferentlyHasAWarning(t *testing.T) {
 	for expression, operator := range map[string]string{
 		`"ext-".*`: `"`, `ext-@`: "@", `@-ext`: "@", `ext@admin`: "@", `(a@|b.*)`: "@", `@example\.com`: "@", `ext-@@example\.com`: "@",
-		`ext\\@`: "@", `ext|#`: "#", `ext[0-9]+?`: "+?", `ext-a{2}?`: "}?", `ext$.*`: "$", `ext^a`: "^", `.*@a\.com|ext-@`: "@",
+		`ext\\@`: "@", `ext@.*`: "@", `ext|#`: "#", `ext[0-9]+?`: "+?", `ext-a{2}?`: "}?", `ext$.*`: "$", `ext^a`: "^", `.*@a\.com|ext-@`: "@",
 
-		`ext-.*`: "", `.*@example\.com`: "", `[a-z]+@(a|b)\.com`: "", `ext-.*@.*`: "", `ext-\@\#\"`: "", `ext[]@#"$^]`: "",
+		`ext-.*`: "", `.*@example\.com`: "", `[a-z]+@(a|b)\.com`: "", `.*@.*\.example\.com`: "", `ext-\@\#\"`: "", `ext[]@#"$^]`: "",
 		`^a$|^b$`: "", `(?i)^ext-.*?`: "", `a\+?`: "", `[^a]b`: "", `[[:alpha:]@]x`: "", `\Qa@\E`: "", `a\p{L}?`: "",
 	} {
 		value, _ := json.Marshal("/" + expression + "/")
@@ -203,6 +203,9 @@ func TestAnExpressionThatLuceneReadsDifferentlyHasAWarning(t *testing.T) {
 			got := strings.Join(m.Warnings(), "\n")
 			if strings.Contains(got, "Lucene") != (operator != "") || operator != "" && !strings.Contains(got, "has ["+operator+"]") {
 				t.Errorf("%s has the warnings %q", rules, got)
+			}
+			if operator == "@" && !strings.Contains(got, `: write \@`) {
+				t.Errorf("the first advice must not widen a grant: %s", got)
 			}
 		}
 	}

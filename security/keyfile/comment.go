@@ -1,9 +1,6 @@
 package keyfile
 
-import (
-	"regexp"
-	"strings"
-)
+import "regexp"
 
 // CSV has no comments, and a key or a note may begin with #. So no row is skipped, and these patterns only explain.
 var (
@@ -15,13 +12,12 @@ var (
 const commentWarning = "it begins like a comment, but CSV has no comments: if this key must not work, remove the row, and revoke the key if it is imported"
 
 // withCause returns why a row is refused, and names a comment or a fence in the row's text.
-// account is the row's account, or "" if the row could not be read that far.
-func withCause(reason, text, account string) string {
+func withCause(reason, text string) string {
 	switch {
 	case markdownFence.MatchString(text):
 		return "it is a Markdown code fence, which is not part of the CSV: remove the line"
-	case leadingComment.MatchString(text) && (!strings.Contains(account, "/") || leadingComment.MatchString(account)):
-		return "it is a comment, which CSV does not allow: remove the line"
+	case leadingComment.MatchString(text):
+		return reason + "; if the line is a comment, remove it, because CSV has no comments"
 	case trailingComment.MatchString(text):
 		return reason + "; it seems to end with a comment, which CSV does not allow"
 	}

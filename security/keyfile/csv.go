@@ -109,7 +109,7 @@ func (t *table) read(body string) (rows []Row, errs []RowError) {
 		}
 		text := body[start:r.InputOffset()]
 		if broken, ok := errors.AsType[*csv.ParseError](err); ok {
-			return nil, append(errs, RowError{t.line + broken.StartLine, withCause(`a quotation mark is misplaced: put the whole cell in "…", and double those in it`, text, "")})
+			return nil, append(errs, RowError{t.line + broken.StartLine, withCause(`a quotation mark is misplaced: put the whole cell in "…", and double those in it`, text)})
 		}
 		if isBlank(cells) {
 			continue
@@ -126,14 +126,14 @@ func (t *table) read(body string) (rows []Row, errs []RowError) {
 		}
 		row.Key, row.Warning, err = t.key(cells)
 		if leadingComment.MatchString(text) {
-			row.Warning = commentWarning
+			row.Warning = strings.TrimPrefix(row.Warning+"; "+commentWarning, "; ")
 		}
 		name := [2]string{row.Account, row.Name}
 		switch first, repeated := names[name]; {
 		case len(rows)+t.roleNames >= maxEntries:
 			return nil, append(errs, RowError{row.Line, fmt.Sprintf("the file has more than %d keys and names of roles: split it", maxEntries)})
 		case err != nil:
-			errs = append(errs, RowError{row.Line, withCause(err.Error(), text, row.Account)})
+			errs = append(errs, RowError{row.Line, withCause(err.Error(), text)})
 		case repeated && rows[first].Key == row.Key:
 		case repeated:
 			errs = append(errs, RowError{row.Line, fmt.Sprintf("row %d has the same account and name: give each key a different name", rows[first].Line)})

@@ -75,12 +75,13 @@ func TestACommentOrAFenceIsNamed(t *testing.T) {
 	for text, want := range map[string]string{
 		"```csv\n" + file + "```":           "row 4: it is a Markdown code fence",
 		file + "~~~":                        "row 3: it is a Markdown code fence",
-		file + "\n # from the vault":        "row 4: it is a comment",
-		file + `# the "old" keys`:           "row 3: it is a comment",
-		file + "// one, two, three, four":   "row 3: it is a comment",
-		file + "#a/b,d,KEY2":                "row 3: it is a comment",
+		file + "\n # from the vault":        "if the line is a comment",
+		file + `# the "old" keys`:           "if the line is a comment",
+		file + "// one, two, three, four":   "if the line is a comment",
+		file + "#a/b,d,KEY2":                "if the line is a comment",
 		file + "a/b,d,KEY2 # old":           "it seems to end with a comment",
 		"# " + file:                         "row 1: the header has no column account: rename or add it; it begins like a comment",
+		"value,account,name\n#KEY,web,k":    "row 2: the account must have the form",
 		"value,account,name\n#NAME?,a/b,c":  "row 2: a spreadsheet",
 		"#,account,name,value\n#1,a/b,c,xy": "the value is too short",
 	} {
@@ -89,8 +90,8 @@ func TestACommentOrAFenceIsNamed(t *testing.T) {
 			t.Errorf("%q: %s", text, got)
 		}
 	}
-	rows, errs := Parse("id,account,name,value\n# 1,a/b,c," + key)
-	if errs != nil || len(rows) != 1 || !strings.Contains(rows[0].Warning, "like a comment") {
+	rows, errs := Parse("id,account,name,value\n# 1,a/b,c,eyJhbGciOiJSUzI1NiJ9.eyJpc3MiOiJodHRwczovL2EuZXhhbXBsZSJ9.c2lnbmF0dXJl")
+	if errs != nil || len(rows) != 1 || !strings.Contains(rows[0].Warning, "like a comment") || !strings.Contains(rows[0].Warning, "is a JWT") {
 		t.Errorf("a valid row that looks like a comment: %v, %v", rows, errs)
 	}
 }

@@ -12,10 +12,10 @@ import (
 type Mistake struct {
 	Offset int    // in bytes
 	Line   int    // from 1
-	Cause  string // completes the sentence "line 3 …"
+	cause  string // completes the sentence "line 3 …"
 }
 
-func (m *Mistake) Error() string { return fmt.Sprintf("line %d %s", m.Line, m.Cause) }
+func (m *Mistake) Error() string { return fmt.Sprintf("line %d %s", m.Line, m.cause) }
 
 // FindMistake returns the first syntax error, or nil if the text is JSON.
 func FindMistake(text string) *Mistake {

@@ -47,7 +47,7 @@ func parseText(text string, several bool) ([]*yaml.Node, error) {
 	if mistake := strictjson.FindMistake(text); mistake == nil {
 		text = fromJSON(text)
 	} else if slashComment.MatchString(text[mistake.Offset:]) { // YAML would read the comment as part of a value
-		return nil, &SyntaxError{mistake.Line, "has a comment with // or /*, which neither JSON nor YAML allows: remove it"}
+		return nil, &SyntaxError{mistake.Line, hasSlashComment}
 	}
 	if strings.Contains(text, "\u00a0") { // text that is copied from a web page has no-break spaces
 		text = indentAndKey.ReplaceAllStringFunc(text, strings.NewReplacer("\u00a0", " ").Replace)
@@ -77,10 +77,25 @@ func parse(text string, several bool) (tops []*yaml.Node, err error) {
 		case IsNull(document.Content[0]): // such as after a last `---`
 		case len(tops) > 0 && !several:
 			return nil, &SyntaxError{document.Line, "begins a second YAML document: the file must hold one"}
+		case commentLine(document.Content[0]) > 0:
+			return nil, &SyntaxError{commentLine(document.Content[0]), hasSlashComment}
 		default:
 			tops = append(tops, document.Content[0])
 		}
 	}
+}
+
+const hasSlashComment = "has a comment with // or /*, which neither JSON nor YAML allows: remove it"
+
+// commentLine returns the line of a comment that became a value in a document that is written like JSON, or 0.
+func commentLine(n *yaml.Node) (line int) {
+	if n.Style == 0 && slashComment.MatchString(n.Value) {
+		return n.Line
+	}
+	for i := 0; n.Style == yaml.FlowStyle && i < len(n.Content) && line == 0; i++ {
+		line = commentLine(n.Content[i])
+	}
+	return line
 }
 
 // IsNull reports whether a value is missing, or written as null.
@@ -92,7 +107,7 @@ var (
 	tabIndent         = regexp.MustCompile(`(?m)^ *\t`)
 	indentAndKey      = regexp.MustCompile(`(?m)^[ \x{A0}]*(-[ \x{A0}]+)?([\w.-]+:[ \x{A0}]+)?`)
 	markdownFence     = regexp.MustCompile("(?m)^```")
-	slashComment      = regexp.MustCompile(`^(//|/\*+\s+[^\s,\]}]|/\*\w+\*/)`) // but not a path such as /*/orders
+	slashComment      = regexp.MustCompile(`^(//|/\*+([^\s/,\]}]*\s+[^\s,\]}#]|\w+\*/))`) // but not a path such as /*/orders
 	slashLine         = regexp.MustCompile(`(?m)^ *//`)
 	flowPlaceholder   = regexp.MustCompile(`(?m)^[^#\n]*[\[,] *\$\{`)
 	flowVariable      = regexp.MustCompile(`(?m)^[^#\n]*[\[,] *[\w^/][^\s,"'\]]*[{\[]`)
