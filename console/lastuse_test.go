@@ -49,3 +49,13 @@ func TestAKeyThatWasUsedJustBeforeItsRotationShowsThatUse(t *testing.T) {
 		s.ann.expect(200, "imported key: this hour or earlier (not since the rotation)")(s.ann.open("tokens?show=imported"))
 	})
 }
+
+func TestAListOfImportedKeysNamesTheNodesThatItMisses(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 3)
+		ann, stopped := signedIn(t, c.Leader(), "elastic", nodetest.Password), c.Follower()
+		stopped.Stop()
+		ann.expect(200, "No answer from "+stopped.Name)(ann.open("tokens?show=imported"))
+	})
+}

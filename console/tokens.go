@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"jeton/internal/fleet"
 	"jeton/security"
 	"jeton/security/token"
 )
@@ -116,7 +117,7 @@ func (c *console) chosenLifetime(r *request) (time.Duration, error) {
 // enrollWithin returns 0 unless the form asks for an enrollment string.
 func (r *request) enrollWithin() time.Duration {
 	if r.ticked("enroll") {
-		return token.EnrollmentValidity
+		return fleet.EnrollmentValidity
 	}
 	return 0
 }

@@ -109,32 +109,26 @@ func (s *Service) configuredRoles(state *fsm.State, only string) (roles []Tagged
 	return roles
 }
 
-// ConfiguredRecord is a role, or a record of a kind in package resource, with the JSON that the API takes.
-type ConfiguredRecord struct {
-	Kind, Name string
-	Body       json.RawMessage
-}
-
-// ConfiguredIn returns what Configured gives an administrator, from a state that the caller already holds, such
-// as a backup's.
-func ConfiguredIn(state *fsm.State) (all []ConfiguredRecord, err error) {
+// ConfiguredIn passes to add what Configured gives an administrator, from a state that the caller already holds, such
+// as a backup's. Each body is the JSON that the API takes.
+func ConfiguredIn(state *fsm.State, add func(kind, name string, body []byte)) error {
 	for r := range state.Roles() {
 		if _, reserved := account.ReservedRole(r.Name); reserved {
 			continue
 		}
 		d, err := account.ParseDescriptor(nil, r.Descriptor)
 		if err != nil {
-			return nil, fmt.Errorf("cannot read the role %q: %w; upgrade jeton", r.Name, err)
+			return fmt.Errorf("cannot read the role %q: %w; upgrade jeton", r.Name, err)
 		}
 		body, _ := json.Marshal(d) // it was read from JSON
-		all = append(all, ConfiguredRecord{"role", r.Name, body})
+		add("role", r.Name, body)
 	}
 	for _, kind := range resource.Kinds {
 		_, records := visible{all: true}.records(state, kind, nil)
 		for r := range records {
 			body, _ := json.Marshal(r.Settings) // they were read from JSON
-			all = append(all, ConfiguredRecord{kind.Name, r.Name, body})
+			add(kind.Name, r.Name, body)
 		}
 	}
-	return all, nil
+	return nil
 }

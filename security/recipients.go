@@ -214,9 +214,7 @@ func (s *Service) TokensCreatedBy(ctx context.Context, who Identity, name string
 		return list, err
 	}
 	list.Incomplete = q.incomplete
-	if unusedFor != 0 {
-		s.gatherUses(ctx) // people revoke the tokens in this list
-	}
+	s.gatherForUnused(ctx, unusedFor)
 	list.Count, list.Tokens, err = s.listCredentials(ctx, q.visible, unusedFor, func(t *fsm.ServiceToken) bool {
 		r := recipientsOf(t, q.now)
 		return q.principals[r.current] || q.principals[r.previous]

@@ -265,7 +265,7 @@ func (r *Report) warn(warning string) {
 // Warn sets the Warning of the request's Report.
 func Warn(ctx context.Context, warning string) { reportOf(ctx).warn(warning) }
 
-// Warning is a sentence about a change that was made, for example that it adds to a budget that is
+// Warning is a sentence about a request that succeeded, for example that it adds to a budget that is
 // nearly used up, or else "".
 func (r *Report) Warning() string {
 	r.mu.Lock()

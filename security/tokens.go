@@ -10,6 +10,7 @@ import (
 	"iter"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"jeton/cluster/peer"
@@ -352,10 +353,18 @@ func (s *Service) AllCredentialsSeq(ctx context.Context, who Identity, unusedFor
 	if err != nil {
 		return 0, nil, err
 	}
-	if unusedFor != 0 {
-		s.gatherUses(ctx) // people revoke the tokens in this list
-	}
+	s.gatherForUnused(ctx, unusedFor)
 	return s.listCredentials(ctx, visible, unusedFor, func(*fsm.ServiceToken) bool { return true })
+}
+
+// gatherForUnused records the latest uses before a list of unused tokens is made, because people revoke those tokens.
+func (s *Service) gatherForUnused(ctx context.Context, unusedFor time.Duration) {
+	if unusedFor < minUnused { // there is no filter, or unusedIn will refuse it
+		return
+	}
+	if missing := s.gatherUses(ctx); missing != nil {
+		Warn(ctx, "no answer from "+strings.Join(missing, ", ")+", so uses there in the last minute are missing")
+	}
 }
 
 func (s *Service) listCredentials(ctx context.Context, visible visible, unusedFor time.Duration, wanted func(*fsm.ServiceToken) bool) (count int, tokens iter.Seq[TokenInfo], err error) {

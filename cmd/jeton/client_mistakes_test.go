@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -115,6 +116,27 @@ func TestAListWaitsOnlyWhileTheNodeSends(t *testing.T) {
 		}
 		a.run(t, "token", "revoke", "shop/web", "a", "--url", frozen).expect(t, exitFailed, "", "the outcome is unknown")
 	})
+}
+
+func TestARestoreAndAVerificationOutlastAMinuteOfSilence(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		slow := testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			_, _ = io.Copy(io.Discard, r.Body)
+			time.Sleep(90 * time.Second)
+			fmt.Fprint(w, `{"verified":true}`)
+		})).URL
+		for _, line := range []string{"node verify", "backup restore " + goldenReleases + "66b49c23/plain.backup"} {
+			if got := newAPI(t, nil).run(t, strings.Fields(line+" --url "+slow)...); got.code != exitOK {
+				t.Errorf("%s: %+v", line, got)
+			}
+		}
+	})
+}
+
+func TestEmptyInputSaysWhatToDo(t *testing.T) {
+	t.Parallel()
+	jeton(t, nil, "", "whoami", "--url", newAPI(t, nil).URL, "--token-file", "-").expect(t, exitFailed, "", "stdin is empty: pipe")
 }
 
 func TestAnErrorOfTheSystemSaysWhatToDo(t *testing.T) {

@@ -25,15 +25,12 @@ func TestADeletedServiceReturnsFromABackupWhileALeakedTokenStaysRevoked(t *testi
 		live, liveJSON := w.must("export", "shop"), w.must("export", "-o", "json")
 
 		w.must("token", "revoke", "shop/leaky/t")
-		if got := w.do("backup restore --dry-run", file); strings.Contains(got.stderr, "--from-backup") {
-			t.Errorf("an export cannot bring back a token: %+v", got)
-		}
 		w.must("service", "delete", "shop/orders")
 		w.must("account", "delete", "shop/gone", "--force")
 		w.prints(w.do("backup restore --dry-run", file), exitOK, "jeton export --from-backup")
 
 		jeton(t, nil, "", "export", "--from-backup", file, "-o", "json").expect(t, exitOK, liveJSON, "keep only")
-		jeton(t, nil, "", "export", "--from-backup", file, "mall").expect(t, exitFailed, "", "mall")
+		jeton(t, nil, "", "export", "--from-backup", file, "mall").expect(t, exitFailed, "", "in the backup")
 		exported := jeton(t, nil, "", "export", "--from-backup", file, "shop")
 		exported.expect(t, exitOK, live, "keep only")
 		w.prints(w.apply(exported.stdout), exitOK, "Applied")

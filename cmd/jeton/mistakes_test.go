@@ -27,6 +27,13 @@ func TestAWrongCommandLineNamesTheMistake(t *testing.T) {
 		for _, mistake := range [][2]string{
 			{"audit --since yesterday", `invalid value "yesterday" for --since: must be an age`},
 			{"audit --since '2 hours ago'", `"2 hours ago"`},
+			{"audit --since Yesterday", `"Yesterday"`},
+			{"audit --since 'three months ago'", `"three months ago"`},
+			{"service Rename", `"Rename"`},
+			{create + "--rule 'web: Accounts=shop/web'", `"web: Accounts=shop/web" for --rule: "Accounts" is not a key`},
+			{create + "--rule 'web: ACCOUNTS=shop/web'", `"ACCOUNTS" is not a key`},
+			{"token revoke shop/web/a shop/web/b", "nothing was changed; run the command once for each"},
+			{"token revoke shop/web/a --output json shop/web/b", "run the command once for each"},
 			{"audit --since", "--since needs a value, as in --since TIME"},
 			{"audit -since 2h", "did you mean '--since TIME'?"},
 			{"audit --acount a", "did you mean '--account ACCOUNT'?"},
@@ -95,11 +102,15 @@ func TestAWrongCommandLineHidesWhatCouldBeASecret(t *testing.T) {
 		}
 		anywhere := []string{"'@@'", "service '@@'", "audit --since '@@'", "audit '--only=@@'", "dev --nodes 0 --log-level '@@'", "service create a/b --rule 'web: @@'"}
 		for _, secret := range []string{"hunter2", "Summer-2024", "p@ssword", "12345678", "kim:sunshine", "correct-horse-battery",
-			"1234-5678-9012-3456-7890", "k7Qm2/xW9pL/4zR8v/B1nT6=", "qwhfkzmxnvbrtlpdsgcy"} {
+			"1234-5678-9012-3456-7890", "k7Qm2/xW9pL/4zR8v/B1nT6=", "qwhfkzmxnvbrtlpdsgcy", "Open/Sesame"} {
 			hides(nil, secret, anywhere...)
 		}
 		hides([]string{"JETON_PASSWORD=sunshine"}, "sunshine", anywhere...)
-		hides(nil, "sunshine", "user create kim @@", "status --user kim @@", "token --user kim @@ list", "--user kim @@ status", "status -p@@")
+		for _, secret := range []string{"sunshine", "Sunshine", "open/sesame", "blue/horse-42", "password=sunshine"} {
+			hides(nil, secret, "user create kim @@", "user password kim @@", "login a/b @@", "backup save file @@", "status -p@@",
+				"status --user kim @@", "audit --user kim @@", "token --user kim @@ list", "--user kim @@ status")
+		}
+		hides(nil, "sunshine", "audit password=@@", "audit password=a/@@", "password=@@ status")
 	})
 }
 
@@ -138,7 +149,7 @@ func TestARefusedChangeNamesTheMistake(t *testing.T) {
 			{"apply -f " + file("accounts: [shop/b]"), "not a list"},
 			{"apply -f " + file(o.must("backup", "save", "-")), "jeton export --from-backup"},
 			{"export shpo", `did you mean "shop"?`},
-			{"export billing", "jeton account list"},
+			{"export billing", "check its spelling"},
 			{"backup restore --dry-run " + export, "jeton apply -f"},
 			{"export --from-backup " + export, "jeton apply -f"},
 			{"backup save " + dir, "is a directory: name a file"},
@@ -208,7 +219,7 @@ func TestADateWorksInPlaceOfADuration(t *testing.T) {
 		o.must("trust", "list", "--unused", day(-2))
 		o.must("issuer", "list", "--unused", day(-2))
 		for _, line := range []string{"create shop/web/a --enroll", "create shop/web/b --renewable", "rotate shop/web/b"} {
-			if got := o.run(typed("token " + line + " --expires " + day(10))...); !strings.Contains(got.stderr, "can outlive") {
+			if got := o.run(typed("token " + line + " --expires " + day(10))...); !regexp.MustCompile(`can outlive .* each secret lasts 2\d\d\.\d hours`).MatchString(got.stderr) {
 				t.Errorf("%s: %+v", line, got)
 			}
 		}

@@ -46,13 +46,13 @@ func TestAnUpdateAsksATerminalAndWarnsAScriptBeforeItDropsAValue(t *testing.T) {
 			{"service update shop/orders --rule", "web:accounts=shop/a", "web:accounts=shop/b", "shop/a from allow.web.accounts"},
 			{"account update shop/web --role", "a", "b", "a from roles"},
 			{"trust update shop/web/ci --role", "a", "b", "a from roles"},
-			{"trust update shop/web/ci --claim sub=1 --claim", "a=1", "b=1", "1 from claims.a"},
+			{"trust update shop/web/ci --claim sub=1 --claim", "a=1", "b=1", "the whole condition claims.a (1)"},
 			{"role-mapping update staff --role", "a", "b", "a from roles"},
 			{"role-mapping update staff --group", "a", "b", "a from rules.groups"},
 			{"user update ann --role", "a", "b", "a from roles"},
-			{"role update team --application", "one:read", "two:read", "one:read from applications"},
-			{"role update team --manage", "a/*", "b/*", "a/* from the managed accounts"},
-			{"role update team --may-grant", "a", "b", "a from the grantable roles"},
+			{"role update team --application", "one:read", "two:read", "read from applications.one.privileges"},
+			{"role update team --manage", "a/*", "b/*", "a/* from global.service_account.manage.names"},
+			{"role update team --may-grant", "a", "b", "a from global.service_account.manage.roles"},
 		} {
 			w.answers("n", exitOK, c.command, c.a) // drops nothing, so there is no question
 			before := state()
@@ -66,6 +66,31 @@ func TestAnUpdateAsksATerminalAndWarnsAScriptBeforeItDropsAValue(t *testing.T) {
 		w.answers("n", exitOK, "service update shop/orders --public /b --public /c --rule other:accounts=shop/web --remove-rule web")
 		w.answers("n", exitOK, "role-mapping update staff --group b --group c --username ann --claim hd=example.com")
 		w.answers("n", exitOK, "service create shop/orders --replace --public /d")
+	})
+}
+
+func TestAnUpdateThatWidensOrEmptiesARecordSaysSoOnce(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o := newOperator(t)
+		role := savedAs(t, `{"description":"old","applications":[{"application":"app","privileges":["read"],"resources":["a/1"]}]}`)
+		both := savedAs(t, `{"all":[{"field":{"groups":"a"}},{"field":{"groups":"b"}}]}`)
+		for _, c := range []struct{ kind, created, updated, dropped string }{
+			{"role", "a --file " + role, "a --file " + savedAs(t, "{}"), "read from applications.app.privileges, and a/1 from applications.app.resources\n"},
+			{"role", "b --file " + role, "b --application app:read", "a/1 from applications.app.resources, which now has *"},
+			{"role", "c --file " + savedAs(t, `{"indices":[{"names":"i","privileges":["read"]}]}`), "c --file " + role, "i from indices.names"},
+			{"role-mapping", "m --role a --rules-file " + both, "m --group a --group b", `the whole condition rules ({"all":`},
+			{"service", "shop/a --rule 'web: roles=a methods=GET'", "shop/a --rule 'web: roles=a'", "the whole condition allow.web.methods (GET), which can widen access"},
+			{"service", "shop/b --public /a", "shop/b --public ''", "/a from public"},
+		} {
+			o.must(typed(c.kind + " create " + c.created)...)
+			if got := o.run(typed(c.kind + " update " + c.created)...); strings.Contains(got.stderr, "drops") {
+				t.Errorf("%s changes nothing: %+v", c.created, got)
+			}
+			if got := o.run(typed(c.kind + " update " + c.updated)...); strings.Count(got.stderr, "drops "+c.dropped) != 1 {
+				t.Errorf("%s: %+v", c.updated, got)
+			}
+		}
 	})
 }
 
@@ -101,5 +126,24 @@ func TestAnotherAccountsTokenIsNotOverwrittenSilently(t *testing.T) {
 			}
 		}
 		w.answers("y", exitOK, "token create shop/web --output-file", file)
+	})
+}
+
+func TestOnlyTheAccountsOwnTokenIsOverwrittenSilently(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := newOwner(newOperator(t), "shop/web", "shop/api")
+		const key = "sk_old_4f9a1c0b7d2e83a65b"
+		w.must("token", "import", savedAs(t, "account,name,value\nshop/web,old,"+key))
+		for _, c := range [][2]string{{"shop/api", key}, {"shop/web", "my\nnotes"}, {"shop/web", strings.Repeat("x", 2*cli.MaxSecretFile)}} {
+			line, file := "token create "+c[0]+" --output-file", savedAs(t, c[1])
+			w.answers("n", exitFailed, line, file)
+			w.prints(w.do(line, file), exitOK, "overwrites")
+		}
+		for _, own := range []string{"", "\n", key + "\n", w.tokens["shop/web"]} {
+			if got := w.do("token rotate shop/web/t --output-file", savedAs(t, own)); got.code != exitOK || strings.Contains(got.stderr, "overwrites") {
+				t.Errorf("%q: %+v", own, got)
+			}
+		}
 	})
 }

@@ -178,3 +178,17 @@ func TestAKeyThatWasJustUsedNeverLooksUnused(t *testing.T) {
 		}
 	})
 }
+
+func TestAListOfUnusedTokensNamesTheNodesThatItMisses(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 3)
+		w, stopped := newOwner(operatorAt(t, c.Leader()), "shop/web"), c.Follower()
+		stopped.Stop()
+		for _, filter := range []string{"", "shop/web", "--created-by elastic", "--imported"} {
+			if got := w.do("token list --unused 1h " + filter); got.code != exitOK || strings.Count(got.stderr, "no answer from "+stopped.Name) != 1 {
+				t.Errorf("%s: %+v", filter, got)
+			}
+		}
+	})
+}

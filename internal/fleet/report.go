@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
@@ -33,6 +34,9 @@ const (
 	// These bound what a process says about itself, in characters.
 	maxHost, maxVersion = 100, 50
 )
+
+// EnrollmentValidity is how long a machine's enrollment string works, unless its creator chooses a time.
+const EnrollmentValidity = time.Hour
 
 // ProxyReport is the body of POST /_jeton/fleet/proxy/{namespace}/{name}. Its first fields are as in a
 // lending.Request.

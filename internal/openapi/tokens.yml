@@ -95,7 +95,7 @@ paths:
           description: Lists only the tokens whose secret, or whose old secret in its grace period, was given to this user or person. It excludes `imported`.
           schema: {type: string}
       responses:
-        "200": {description: The tokens without their values., schema: {$ref: TokenList}}
+        "200": {description: The tokens without their values., headers: {X-Jeton-Warning: {$ref: Warning}}, schema: {$ref: TokenList}}
   /_jeton/left_behind:
     get:
       operationId: listLeftBehind

@@ -5,14 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"strings"
-	"time"
 )
 
 // EnrollmentPrefix begins the text of an Enrollment, and names its version.
 const EnrollmentPrefix = "jeton-enroll1."
-
-// EnrollmentValidity is how long an enrollment string works, unless its creator chooses a time.
-const EnrollmentValidity = time.Hour
 
 // maxEnrollmentLength bounds the text of an Enrollment, in bytes.
 const maxEnrollmentLength = 32 << 10

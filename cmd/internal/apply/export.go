@@ -23,7 +23,8 @@ import (
 // Export returns a file that applies to the cluster without a change. With namespaces, it has
 // only the records in them. It includes the fields that this release does not know, so that Read
 // refuses the file instead of creating records without them.
-func Export(actual client.Configuration, namespaces []string) ([]byte, error) {
+// In an error, where follows "has no accounts", as in "in the backup".
+func Export(actual client.Configuration, namespaces []string, where string) ([]byte, error) {
 	file, found := mapping(), map[string]bool{}
 	nodes := map[ID]*yaml.Node{}
 	// lists has the records of a kind, by their parent's name. A file without a section would be refused.
@@ -55,11 +56,11 @@ func Export(actual client.Configuration, namespaces []string) ([]byte, error) {
 			return nil, fmt.Errorf("%s is not a namespace: give the part of an account's name before the slash", quote(namespace))
 		}
 		if !found[namespace] {
-			advice := "check its spelling in 'jeton account list'"
+			advice := "check its spelling, or leave it out to export every namespace"
 			if near := levenshtein.Nearest(namespace, slices.Sorted(maps.Keys(found)), 2); near != "" {
 				advice = "did you mean " + quote(near) + "?"
 			}
-			return nil, fmt.Errorf("the namespace %s has no accounts that you may see; %s", quote(namespace), advice)
+			return nil, fmt.Errorf("the namespace %s has no accounts %s; %s", quote(namespace), where, advice)
 		}
 	}
 	for _, section := range sections() {

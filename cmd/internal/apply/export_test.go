@@ -39,7 +39,7 @@ func TestOddButValidRecordsAreExportedForApply(t *testing.T) {
 	}
 	for _, records := range clusters {
 		actual := client.Configuration{Records: records}
-		file, err := Export(actual, nil)
+		file, err := Export(actual, nil, "here")
 		if err == nil {
 			err = CheckExport(file, actual)
 		}
@@ -62,7 +62,7 @@ func TestAnExportThatApplyWouldRefuseIsRecognized(t *testing.T) {
 		`unknown key "networks"`: {recordOf(Account, "a/b", object{"networks": []string{"10.0.0.0/8"}})},
 	} {
 		actual := client.Configuration{Records: records}
-		file, err := Export(actual, nil)
+		file, err := Export(actual, nil, "here")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -87,10 +87,10 @@ func TestAKindIsPrunedOnlyWhereTheFilesHaveIt(t *testing.T) {
 func TestANewKindIsExportedAndItsMistakesAreNamed(t *testing.T) {
 	addKinds(t)
 	actual := clusterWith(t, withBadges)
-	if file, err := Export(actual, nil); err != nil || string(file) != withBadges {
+	if file, err := Export(actual, nil, "here"); err != nil || string(file) != withBadges {
 		t.Errorf("%v\n%s", err, file)
 	}
-	if file, err := Export(actual, []string{"bank"}); err != nil || string(file) != "accounts: {}\nbadges:\n  bank/a: {}\n" {
+	if file, err := Export(actual, []string{"bank"}, "here"); err != nil || string(file) != "accounts: {}\nbadges:\n  bank/a: {}\n" {
 		t.Errorf("%v\n%s", err, file)
 	}
 	for text, want := range map[string]string{
@@ -117,7 +117,7 @@ func TestWhatALaterReleaseHasAddedIsNotLostSilently(t *testing.T) {
 	if len(plan.Steps) != 1 || string(plan.Steps[0].Body) != `{"networks":["10.0.0.0/8"],"roles":["read"]}` {
 		t.Errorf("%+v", plan.Steps)
 	}
-	file, err := Export(actual, nil)
+	file, err := Export(actual, nil, "here")
 	if err != nil || !strings.HasPrefix(string(file), "# This file lacks records") {
 		t.Errorf("%v\n%s", err, file)
 	}

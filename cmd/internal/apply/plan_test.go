@@ -96,7 +96,7 @@ func TestAnExportAppliesWithoutAChange(t *testing.T) {
 		add(Trust, "1/2/all", object{"issuer": "no", "claims": object{text(): text()}, "single_use": false})
 		add(Trust, "1/2/none", object{"issuer": "no", "roles": []string{}, "single_use": true})
 
-		file, err := Export(actual, nil)
+		file, err := Export(actual, nil, "here")
 		if err != nil || safetext.Lines(string(file)) != string(file) {
 			t.Fatalf("%v\n%q", err, file)
 		}

@@ -17,9 +17,6 @@ import (
 const (
 	ClientTimeout = time.Minute     // above the server's own request.timeout
 	streamTimeout = 6 * time.Minute // of a list, a download or an upload; a node stops them earlier
-
-	// responsePatience is how long a command waits before it tells a terminal. It exceeds a poll of `jeton health`.
-	responsePatience = 12 * time.Second
 )
 
 // Client is how a command reaches a cluster. Package jeton/client sends the requests and fails
@@ -70,11 +67,16 @@ func (c *Client) Base() *url.URL {
 	return u
 }
 
-type streamingKey struct{}
+type streamingKey struct{} // its value says whether the node must keep sending
 
-// Streaming returns a context whose requests may take as long as a download or an upload.
+// Streaming returns a context whose requests may take as long as a download, while the node keeps sending.
 func Streaming(ctx context.Context) context.Context {
 	return context.WithValue(ctx, streamingKey{}, true)
+}
+
+// LongRunning returns a context for requests on which a node can work for minutes before it responds.
+func LongRunning(ctx context.Context) context.Context {
+	return context.WithValue(ctx, streamingKey{}, false)
 }
 
 // RoundTrip sends a request to one node, for c.API.
@@ -83,12 +85,8 @@ func (c *Client) RoundTrip(req *http.Request) (response *http.Response, err erro
 	if c.Authorization != "" {
 		req.Header.Set("Authorization", c.Authorization)
 	}
-	if c.warnings != nil && IsTerminal(c.warnings.p.Stderr) {
-		notice := time.AfterFunc(responsePatience, func() { c.warnings.print("still waiting for a response from " + req.URL.Host) })
-		defer notice.Stop()
-	}
-	if req.Context().Value(streamingKey{}) != nil {
-		response, err = doStreaming(*c.HTTP, req)
+	if mustSend, streaming := req.Context().Value(streamingKey{}).(bool); streaming {
+		response, err = doStreaming(*c.HTTP, req, mustSend)
 	} else {
 		response, err = c.HTTP.Do(req)
 	}

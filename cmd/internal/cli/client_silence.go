@@ -17,11 +17,11 @@ func (silenceError) Timeout() bool { return true }
 
 const silenceAdvice = "check that the node is not frozen or overloaded, and that no firewall drops its packets"
 
-// doStreaming sends a request whose response may take long, as long as the node keeps sending.
-func doStreaming(h http.Client, req *http.Request) (*http.Response, error) {
+// doStreaming sends a request whose response may take long. With mustSend, it gives up on a node that stops sending.
+func doStreaming(h http.Client, req *http.Request, mustSend bool) (*http.Response, error) {
 	h.Timeout = streamTimeout
-	if isUpload := req.GetBody == nil; isUpload || req.URL.Query().Has("timeout") {
-		return h.Do(req) // a restore or a verification can work for minutes before it responds
+	if !mustSend {
+		return h.Do(req)
 	}
 	ctx, cancel := context.WithCancelCause(req.Context()) // package client cancels the parent at the end
 	silence := time.AfterFunc(ClientTimeout, func() { cancel(silenceError{}) })

@@ -17,8 +17,8 @@ import (
 
 // Errors end up in the logs of build jobs, and people put secrets in the wrong place on a
 // command line. A token can be recognised by its form, but a password cannot. So an error
-// does not repeat a word that the command had no use for, unless it is too short to be one.
-// A password is unlikely in place of a command or a flag's value, so ordinary words are shown there.
+// does not repeat a word that the command had no use for, unless it is too short to be one, or names
+// a record. A password is unlikely in place of a command or a flag's value, so ordinary words are shown there.
 
 // unexpected returns a word that a command cannot use, as an error may show it.
 func unexpected(word string) string {
@@ -42,7 +42,11 @@ var (
 	separators = regexp.MustCompile(`://|: |[ ,=/*]`)
 	// ordinaryPart matches a word, or a number with its unit, such as orders, host1, GET, 1h30m or 04T13.
 	ordinaryPart = regexp.MustCompile(`^([a-z]*|[a-z]{1,4}\d|[A-Z]{1,7}|\d{1,5}[a-z]*|(\d{1,2}[dhmsTZ])+\d{0,2})(:\d{1,5}Z?)*:?$`)
-	dateForm     = regexp.MustCompile(`^\d{4}-\d\d-\d\d[T ][\d:.+Z -]*$`)
+	dateForm     = regexp.MustCompile(`^(\d{4}-\d\d-\d\d[T ][\d:.+Z -]*|\w{1,8} [a-z]{1,7} ago)$`)
+	capitalized  = regexp.MustCompile(`^[A-Z][a-z]+$| [A-Z][a-z]+=`) // a single word, or the key of a rule
+	secretLabel  = regexp.MustCompile(`(?i)(pass\w*|pwd?|secret|token|key)=`)
+	// takesRecordNames matches the commands that are given names such as shop/web, and no new password.
+	takesRecordNames = regexp.MustCompile(`^\S+ (account|audit|guard|service|token|trust)( |$)`)
 )
 
 // maxOrdinary is the length above which unbroken text may be a passphrase or an imported key.
@@ -53,14 +57,19 @@ func isOrdinary(text string) bool {
 	if len(text) < MinPassword || dateForm.MatchString(text) {
 		return true
 	}
-	for _, word := range separators.Split(text, -1) {
+	for _, word := range separators.Split(capitalized.ReplaceAllStringFunc(text, strings.ToLower), -1) {
 		for part := range strings.FieldsFuncSeq(word, func(r rune) bool { return strings.ContainsRune("-_.", r) }) {
 			if len(word) > maxOrdinary || !ordinaryPart.MatchString(part) {
 				return false
 			}
 		}
 	}
-	return len(text) <= maxOrdinary || strings.ContainsAny(text, "/=:")
+	return !secretLabel.MatchString(text) && (len(text) <= maxOrdinary || strings.ContainsAny(text, "/=:"))
+}
+
+// isRecordName reports whether an extra argument is a name such as shop/web, in a place where no password is likely.
+func isRecordName(cmd *cobra.Command, word string) bool {
+	return takesRecordNames.MatchString(cmd.CommandPath()) && !cmd.Flags().Changed("user") && strings.Contains(word, "/") && isOrdinary(word)
 }
 
 // QuoteValue quotes the value of a flag that takes no secret, unless the value looks like a secret.

@@ -76,7 +76,7 @@ func UnknownCommand(cmd *cobra.Command, word string) string {
 			return word
 		}
 	}
-	afterUser := cmd.Flags().Changed("user") || cmd.Flags().Arg(0) != word // the root cannot parse past --user
+	afterUser := cmd.Flags().Changed("user") || cmd.Flags().Arg(0) != word // the root command has no --user, so any flag before the word counts
 	if guesses(cmd, word) != nil || isOrdinary(word) && !afterUser {
 		return word
 	}

@@ -5,9 +5,7 @@ import (
 	"cmp"
 	"io"
 	"strings"
-	"unicode"
-
-	"golang.org/x/text/width"
+	"unicode/utf8"
 )
 
 // tableBlock is the number of rows that are aligned and written together.
@@ -42,7 +40,7 @@ func (t *tableWriter) Add(row []string) error {
 	cells := make([]string, len(row))
 	for i, cell := range row {
 		cells[i] = cmp.Or(Visible(cell), "-")
-		t.widths[i] = max(t.widths[i], displayWidth(cells[i]))
+		t.widths[i] = max(t.widths[i], utf8.RuneCountInString(cells[i]))
 	}
 	if t.rows = append(t.rows, cells); len(t.rows) < tableBlock {
 		return nil
@@ -54,30 +52,12 @@ func (t *tableWriter) Flush() error {
 	for _, row := range t.rows {
 		last := len(row) - 1
 		for i, cell := range row[:last] {
-			_, _ = t.w.WriteString(cell + strings.Repeat(" ", t.widths[i]-displayWidth(cell)+2))
+			_, _ = t.w.WriteString(cell + strings.Repeat(" ", t.widths[i]-utf8.RuneCountInString(cell)+2))
 		}
 		_, _ = t.w.WriteString(row[last] + "\n") // Flush returns the error
 	}
 	t.rows, t.optional = t.rows[:0], ""
 	return t.w.Flush()
-}
-
-// displayWidth returns the number of columns that a terminal needs for a cell.
-func displayWidth(cell string) (columns int) {
-	for _, r := range cell {
-		if r <= unicode.MaxASCII {
-			columns++
-			continue
-		}
-		switch kind := width.LookupRune(r).Kind(); {
-		case unicode.In(r, unicode.Mn, unicode.Me, unicode.Cf):
-		case kind == width.EastAsianWide, kind == width.EastAsianFullwidth:
-			columns += 2
-		default:
-			columns++
-		}
-	}
-	return columns
 }
 
 // Listing prints a list while it arrives: as a table, as CSV, or as an array in a JSON object.

@@ -71,6 +71,8 @@ func (p *Program) ReadWith(decode func([]byte) (string, error), path string, lim
 	switch {
 	case err != nil:
 		return "", fmt.Errorf("%s: %w", name, err)
+	case text == "" && path == "-":
+		return "", errors.New("stdin is empty: pipe the input into this command")
 	case text == "":
 		return "", fmt.Errorf("%s is empty: check the command that should have written it", name)
 	}

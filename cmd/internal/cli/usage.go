@@ -61,8 +61,12 @@ func (p *Program) extraArgument(cmd *cobra.Command, limit int) string {
 	}
 	word := args[limit]
 	message := fmt.Sprintf("unexpected argument %d (not shown, as it could be a secret)", limit+1)
-	if unexpected(word) == word || Exists(word) || isOrdinary(word) && strings.ContainsAny(word, "/=") {
+	if unexpected(word) == word || Exists(word) || isRecordName(cmd, word) {
 		message = fmt.Sprintf("unexpected argument %q", word)
+	}
+	takes, advice := "no arguments", "leave it out"
+	if limit > 0 { // ACCOUNT NAME is only an earlier spelling
+		takes, advice = "one argument, so nothing was changed", "run the command once for each argument"
 	}
 	switch f := p.flagBefore(cmd, word); {
 	case f == nil:
@@ -73,13 +77,9 @@ func (p *Program) extraArgument(cmd *cobra.Command, limit int) string {
 	case f.Value.Type() == "stringArray", f.Value.Type() == "stringSlice":
 		return fmt.Sprintf("%s; to give several values, repeat --%s before each", message, f.Name)
 	default:
-		return fmt.Sprintf("%s; if it belongs to --%s, put the whole value in quotes, and otherwise leave it out", message, f.Name)
+		return fmt.Sprintf("%s; if it belongs to --%s, put the whole value in quotes, and otherwise %s", message, f.Name, advice)
 	}
-	takes := "no arguments"
-	if limit > 0 {
-		takes = "one argument" // ACCOUNT NAME is only an earlier spelling
-	}
-	return message + ": this command takes " + takes + "; leave it out, or put its flag before it" + flagList(cmd)
+	return message + ": this command takes " + takes + "; " + advice + ", or put a flag before a value" + flagList(cmd)
 }
 
 // flagBefore returns the flag that an argument directly follows, or nil.
@@ -88,6 +88,7 @@ func (p *Program) flagBefore(cmd *cobra.Command, arg string) *pflag.Flag {
 	for i := max(at-2, 0); i < at; i++ {
 		name, _, joined := strings.Cut(p.args[i], "=")
 		name, isFlag := strings.CutPrefix(name, "--")
+		// --name=VALUE and a boolean flag are one word before the argument, and --name VALUE is two.
 		if f := cmd.Flag(name); isFlag && f != nil && (joined || f.NoOptDefVal != "") == (i == at-1) {
 			return f
 		}
@@ -99,7 +100,7 @@ var flagName = regexp.MustCompile(`^[a-zA-Z_.-]*`)
 
 // ParseError words an error of cobra or pflag without the secrets that they would repeat.
 func ParseError(cmd *cobra.Command, err error) string {
-	if words := cmd.Flags().Args(); cmd.HasSubCommands() && len(words) > 0 { // its flags are unknown for that reason
+	if words := cmd.Flags().Args(); cmd.HasSubCommands() && len(words) > 0 { // a mistyped command also makes its flags unknown
 		return unknownCommand(cmd, words...)
 	}
 	if e, ok := errors.AsType[*pflag.NotExistError](err); ok {

@@ -35,7 +35,7 @@ var rules = []rule{
 	{
 		pkg:     "cmd/internal/cli",
 		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/text/strictjson", "internal/finding", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
-		foreign: []string{"github.com/spf13", "golang.org/x/term", "golang.org/x/text/width"},
+		foreign: []string{"github.com/spf13", "golang.org/x/term"},
 	},
 	{
 		pkg:     "cmd/internal/cli/paste",
@@ -44,7 +44,7 @@ var rules = []rule{
 	commands("access", "cmd/internal/cli/record", "internal/person", "security/account"),
 	commands("apply", "cmd/internal/apply", "cmd/internal/cli/backup", "internal/resource"),
 	commands("audit", "internal/text/timevalue", "security/token"),
-	commands("backup", "admin/backup", "fsm", "internal/resource", "security"),
+	commands("backup", "admin/backup", "fsm", "security"),
 	{
 		pkg:     "cmd/internal/cli/child",
 		ours:    []string{"cmd/internal/cli"},
@@ -74,7 +74,7 @@ var rules = []rule{
 		foreign: []string{"github.com/spf13", "golang.org/x/oauth2"},
 	},
 	commands("status", "internal/finding", "internal/person", "cmd/internal/cli/record", "cmd/internal/cli/tokens"),
-	commands("tokens", "internal/finding", "cmd/internal/cli/identity", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
+	commands("tokens", "internal/fleet", "internal/finding", "cmd/internal/cli/identity", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
 		ours:    []string{"internal/system/dnscache", "internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},

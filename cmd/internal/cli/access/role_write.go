@@ -49,7 +49,7 @@ The privilege manage_security changes accounts, tokens, services, users and role
 	cmd.Flags().StringSliceVar(&delegation.Names, "manage", nil, "`pattern` of the service accounts that holders of the role manage; may be repeated")
 	cmd.Flags().StringSliceVar(&delegation.Roles, "may-grant", nil, "`pattern` of the roles that they may give to those accounts; may be repeated")
 	cmd.Flags().StringVarP(&file, "file", "f", "", "`file` with the role as the API takes and 'jeton role show' prints it, - for stdin")
-	verb.Replaces(cmd, record.WholeList, "application", "manage", "may-grant")
+	verb.Replaces(cmd, "the whole list", "application", "manage", "may-grant")
 	verb.Replaces(cmd, "the whole role", "file")
 	w.Register(cmd, "if it exists already, replace the whole role")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
@@ -83,9 +83,9 @@ The privilege manage_security changes accounts, tokens, services, users and role
 				if err != nil {
 					return nil, err
 				}
-				return updated, w.ConfirmDrops(p, roleLists(current), roleLists(updated))
+				return updated, w.ConfirmDrops(p, record.PrivilegesOf(current), record.PrivilegesOf(updated))
 			}
-			return settings, nil
+			return settings, w.ConfirmDrops(p, record.PrivilegesOf(current), record.PrivilegesOf(settings))
 		})
 		if err != nil {
 			return err
@@ -136,22 +136,6 @@ func updatedRole(current jetonclient.Fields, flagged jetonclient.Role, d account
 	maps.Copy(global, d.Global())
 	role["global"], _ = json.Marshal(global)
 	return role, nil
-}
-
-// roleLists returns the lists of a role that flags replace.
-func roleLists(role jetonclient.Fields) record.Lists {
-	var global account.Global
-	var applications []jetonclient.ApplicationPrivileges
-	_ = json.Unmarshal(role["global"], &global) // a role may lack either field
-	_ = json.Unmarshal(role["applications"], &applications)
-	var privileges []string
-	for _, a := range applications {
-		for _, privilege := range a.Privileges {
-			privileges = append(privileges, a.Application+":"+privilege)
-		}
-	}
-	d, _ := account.Descriptor{Global: global}.Delegation()
-	return record.Lists{"applications": privileges, "the managed accounts": d.Names, "the grantable roles": d.Roles}
 }
 
 var errNoAccounts = cli.UsageErrorf("name the accounts that the role manages, as in --manage 'shop/*'")

@@ -104,7 +104,7 @@ func userWriteCommand(p *cli.Program, f *cli.ClientFlags, verb record.Verb) *cob
 		cmd.Short, cmd.Long = "Change the roles of a local user", `Change the roles of a local user. --role replaces all of them, and --role '' removes them.
 SSO users get their roles from 'jeton role-mapping'.`
 	}
-	verb.Replaces(cmd, record.WholeList, "role")
+	verb.Replaces(cmd, "the whole list", "role")
 	w.Register(cmd, "if the user exists already, change their roles as 'jeton user update' does")
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		if w.Replace && file != "" {

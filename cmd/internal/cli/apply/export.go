@@ -38,7 +38,7 @@ To bring back a deleted service without any revoked token, keep only that servic
 		if err != nil {
 			return err
 		}
-		return printExport(p, output, actual, namespaces)
+		return printExport(p, output, actual, namespaces, "that you may see")
 	})
 	cmd.RunE = func(cmd *cobra.Command, namespaces []string) error {
 		defer limitMemory()()
@@ -52,7 +52,7 @@ To bring back a deleted service without any revoked token, keep only that servic
 		if err != nil {
 			return err
 		}
-		if err := printExport(p, output, saved, namespaces); err != nil {
+		if err := printExport(p, output, saved, namespaces, "in the backup"); err != nil {
 			return err
 		}
 		p.Notef("note: applying a record undoes its later changes, such as disabling an account; keep only the records that you want back, and try 'jeton apply --dry-run' first")
@@ -61,11 +61,11 @@ To bring back a deleted service without any revoked token, keep only that servic
 	return cmd
 }
 
-func printExport(p *cli.Program, output *cli.Choice, actual jetonclient.Configuration, namespaces []string) error {
+func printExport(p *cli.Program, output *cli.Choice, actual jetonclient.Configuration, namespaces []string, where string) error {
 	for i, namespace := range namespaces {
 		namespaces[i] = strings.TrimSuffix(namespace, "/*") // as in a delegation
 	}
-	file, err := apply.Export(actual, namespaces)
+	file, err := apply.Export(actual, namespaces, where)
 	if err == nil && output.Value == "json" {
 		file, err = apply.AsJSON(file)
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,8 +13,6 @@ import (
 	"jeton/admin/backup"
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/fsm"
-	"jeton/internal/resource"
 	"jeton/internal/text/shell"
 )
 
@@ -58,7 +55,7 @@ To bring back single records and no token, use 'jeton export --from-backup' inst
 			return err
 		}
 		defer body.Close()
-		answer, err := c.API.RestoreBackup(cli.Streaming(ctx), body, r.RestoreOptions)
+		answer, err := c.API.RestoreBackup(cli.LongRunning(ctx), body, r.RestoreOptions)
 		if err != nil {
 			return c.Explained(err)
 		}
@@ -69,7 +66,9 @@ To bring back single records and no token, use 'jeton export --from-backup' inst
 			}
 			return restoreTable(answer).Write(w)
 		})
-		suggestExport(p.Stderr, answer)
+		if !answer.Foreign && len(answer.Records) > 0 {
+			p.Notef("To bring back single records, such as a service, use 'jeton export --from-backup FILE' and 'jeton apply'. Unlike --bring-back, that revives no revoked token.")
+		}
 		adviseAfterRestore(p.Stderr, answer)
 		nameLockedOut(p.Stderr, answer)
 		if err == nil && answer.CA == "rotation_failed" {
@@ -143,17 +142,6 @@ func restoreTable(r jetonclient.Restore) cli.Table {
 		t.Rows = append(t.Rows, []string{strings.ReplaceAll(l.Kind, "_", " "), what, fmt.Sprint(l.Total), names})
 	}
 	return t
-}
-
-// suggestExport names the safer way to a record that the restore leaves out, or that a dry run would bring back.
-func suggestExport(w io.Writer, r jetonclient.Restore) {
-	wanted := func(l jetonclient.RestoredRecords) bool {
-		exportable := l.Kind == fsm.KindRole || l.Kind == fsm.KindServiceAccount || resource.Find(l.Kind) != nil
-		return exportable && (l.What == fsm.StaysRevoked || l.What == fsm.StaysAsIs || r.DryRun && l.What != fsm.Dropped)
-	}
-	if !r.Foreign && slices.ContainsFunc(r.Records, wanted) {
-		fmt.Fprintln(w, "To bring back single records, such as a service, use 'jeton export --from-backup FILE' and 'jeton apply'. Unlike --bring-back, that revives no revoked token.")
-	}
 }
 
 // adviseAfterRestore prints what a person must do after a restore that brings records back.

@@ -24,10 +24,9 @@ func Configuration(p *cli.Program, path string) (config jetonclient.Configuratio
 	if err != nil {
 		return config, fmt.Errorf("%s: %w", path, err)
 	}
-	records, err := security.ConfiguredIn(state)
-	for _, r := range records {
-		config.Records = append(config.Records, jetonclient.Record{Kind: r.Kind, Name: r.Name, Body: r.Body})
-	}
+	err = security.ConfiguredIn(state, func(kind, name string, body []byte) {
+		config.Records = append(config.Records, jetonclient.Record{Kind: kind, Name: name, Body: body})
+	})
 	return config, err
 }
 

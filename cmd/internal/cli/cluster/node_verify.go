@@ -50,7 +50,7 @@ The largest group can be wrong. Read ` + damageRunbook + ` before you replace a 
 		if timeout <= 0 || timeout > maxVerifyTimeout {
 			return cli.UsageErrorf("--timeout must be above 0 and at most 5m")
 		}
-		v, err := c.API.VerifyNodes(cli.Streaming(ctx), timeout)
+		v, err := c.API.VerifyNodes(cli.LongRunning(ctx), timeout)
 		if err != nil {
 			return c.Explained(err)
 		}

@@ -73,7 +73,7 @@ func (g *group) write(verb Verb, special creation) *cobra.Command {
 	for _, f := range flags.fields {
 		switch {
 		case isList(f):
-			verb.Replaces(cmd, WholeList, f.FlagName())
+			verb.Replaces(cmd, "the whole list", f.FlagName())
 		case f.Type == resource.KeySet, f.Type == resource.Certificates, f.Type == resource.Object:
 			verb.Replaces(cmd, "the previous content", f.FlagName())
 		}

@@ -10,13 +10,11 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/resource"
+	"jeton/internal/rolemapping"
 )
 
 // Lists has the values of a record's lists, by the names that a warning gives those lists.
 type Lists map[string][]string
-
-// WholeList is what most flags with several values replace.
-const WholeList = "the whole list"
 
 // Replaces says in the help of update what the flags replace.
 func (v Verb) Replaces(cmd *cobra.Command, what string, flags ...string) {
@@ -33,8 +31,15 @@ func (w *Writing) ConfirmDrops(p *cli.Program, before, after Lists) error {
 	var drops []string
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		kept := func(value string) bool { return slices.Contains(after[name], value) }
-		if dropped := slices.DeleteFunc(slices.Clone(before[name]), kept); len(dropped) > 0 {
-			drops = append(drops, strings.Join(dropped, ", ")+" from "+name)
+		field, _, _ := strings.Cut(name, ".")
+		switch dropped := strings.Join(slices.DeleteFunc(slices.Clone(before[name]), kept), ", "); {
+		case dropped == "":
+		case after[name] == nil && (field == "allow" || field == "claims" || field == "rules"):
+			drops = append(drops, "the whole condition "+name+" ("+dropped+"), which can widen access")
+		case kept("*"):
+			drops = append(drops, dropped+" from "+name+", which now has *")
+		default:
+			drops = append(drops, dropped+" from "+name)
 		}
 	}
 	if drops == nil || w.Verb != Update {
@@ -56,8 +61,29 @@ func listsOf(kind *resource.Kind, settings, updated resource.Body) Lists {
 					lists.add(f.Key+"."+name+"."+key, values)
 				}
 			}
-		case isList(f), kind == resource.RoleMappings && f.Key == "rules":
+		case kind == resource.RoleMappings && f.Key == "rules":
+			_, wasSimple := rolemapping.AudienceOf(settings[f.Key])
+			if _, isSimple := rolemapping.AudienceOf(updated[f.Key]); isSimple && !wasSimple { // "a and b" may become "a or b"
+				lists[f.Key] = []string{resource.Readable(settings[f.Key], "")}
+			} else {
+				lists.add(f.Key, settings[f.Key])
+			}
+		case isList(f):
 			lists.add(f.Key, settings[f.Key])
+		}
+	}
+	return lists
+}
+
+// PrivilegesOf returns the lists of a role.
+func PrivilegesOf(role json.Marshaler) Lists {
+	var fields resource.Body
+	text, _ := role.MarshalJSON()
+	_ = json.Unmarshal(text, &fields) // the node names the mistakes in a role
+	lists := Lists{}
+	for key, value := range fields {
+		if key != "description" && !strings.HasSuffix(key, "metadata") {
+			lists.add(key, value)
 		}
 	}
 	return lists
@@ -72,14 +98,18 @@ func (l Lists) add(path string, value json.RawMessage) {
 	var items []json.RawMessage
 	var members resource.Body
 	switch {
-	case value == nil:
+	case value == nil, strings.HasSuffix(path, ".allow_restricted_indices") && string(value) == "false": // nodes add this default
 	case json.Unmarshal(value, &items) == nil:
 		for _, item := range items {
 			l.add(path, item)
 		}
 	case json.Unmarshal(value, &members) == nil:
+		if application := resource.Value[string](members, "application"); application != "" && path == "applications" {
+			path += "." + application
+			delete(members, "application")
+		}
 		for key, member := range members {
-			if key == "any" || key == "all" || key == "field" { // a further flag nests a role mapping's rules differently
+			if key == "any" || key == "all" || key == "field" { // adding a flag can move a role mapping's values below these keys
 				l.add(path, member)
 			} else {
 				l.add(path+"."+key, member)

@@ -57,7 +57,7 @@ func ruleKeyFault(key string) string {
 	case levenshtein.Negations(key) > 0:
 		return spelling.NoNegations
 	case meant != "":
-		return fmt.Sprintf("%s is not a key; did you mean %s=?", cli.QuoteValue(key), meant)
+		return fmt.Sprintf("%q is not a key; did you mean %s=?", key, meant)
 	}
 	return fmt.Sprintf("%s is not a key; begin each condition with one of %s=, and write no space between its values", cli.QuoteValue(key), strings.Join(keys, "=, "))
 }

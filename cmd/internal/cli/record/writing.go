@@ -25,7 +25,7 @@ const (
 type Writing struct {
 	Verb    Verb
 	Replace bool  // of create: it may change what exists
-	yes     *bool // of update: see ConfirmDrops
+	yes     *bool // the value of update's --yes
 }
 
 // Register gives create the flag --replace, and update the flag --yes. It makes update refuse a command line

@@ -52,7 +52,7 @@ one machine makes the secret itself.`,
 	cmd.Flags().Var(&expires, "expires", "`duration` until the token expires, such as 12h or 90d, or a date (default never, or the cluster's service_token.max_lifetime)")
 	renewable := cmd.Flags().Bool("renewable", false, "let the token replace itself with 'jeton token renew'; it must expire")
 	roles := cli.RoleFlag(cmd.Flags(), "token")
-	yes := cmd.Flags().BoolP("yes", "y", false, "do not ask before --output-file overwrites another account's token")
+	yes := cmd.Flags().BoolP("yes", "y", false, "do not ask before --output-file overwrites anything but this account's token")
 	enroll, output := registerEnroll(cmd.Flags()), tokenOutputFlags(cmd.Flags())
 	cmd.RunE = p.WithClient(f, output.reserving(p, yes, func(ctx context.Context, c *cli.Client, args []string) (err error) {
 		o := jetonclient.TokenOptions{Renewable: *renewable}
@@ -93,7 +93,7 @@ func lifetime(expires cli.APITime) (time.Duration, error) {
 // warnRenewsPastDate corrects the belief that a date in --expires ends a renewable token.
 func warnRenewsPastDate(p *cli.Program, expires cli.APITime, token jetonclient.IssuedToken) {
 	if _, err := cli.ParseDate(string(expires)); err == nil && token.Renewable {
-		p.Notef("warning: the token is renewable, so it can outlive %s; revoke it if access must end then", expires)
+		p.Notef("warning: the token is renewable, so it can outlive %s, and each secret lasts %.1f hours; revoke it if access must end then, or rotate it with a duration in --expires", expires, expires.Duration().Hours())
 	}
 }
 
@@ -136,7 +136,7 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 	cmd.Flags().Var(&grace, "grace", "`duration` for which the previous secret still works, such as 1h; 0 revokes it at once (default 24h)")
 	cmd.Flags().Var(&expires, "expires", "extend the token: `duration` from now until the new secret expires, such as 90d, or a date")
 	renewable := cmd.Flags().Bool("renewable", false, "let the new secret replace itself with 'jeton token renew'; --renewable=false ends that")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before revoking a previous secret that is in use, or overwriting another account's token")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before revoking a previous secret that is in use, or overwriting anything but this account's token")
 	enroll, output := registerEnroll(cmd.Flags()), tokenOutputFlags(cmd.Flags())
 	cmd.RunE = p.WithClient(f, output.reserving(p, &yes, func(ctx context.Context, c *cli.Client, args []string) (err error) {
 		o := jetonclient.RotateOptions{Grace: grace.Duration()}

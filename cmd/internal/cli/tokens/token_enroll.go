@@ -11,7 +11,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/identity"
-	securitytoken "jeton/security/token"
+	"jeton/internal/fleet"
 )
 
 // enrollFlags make create and rotate print an enrollment string instead of a secret.
@@ -30,7 +30,7 @@ func registerEnroll(flags *pflag.FlagSet) *enrollFlags {
 
 // issue calls request with the EnrollWithin of the flags, and completes the enrollment string that it returns.
 func (e *enrollFlags) issue(ctx context.Context, c *cli.Client, request func(within time.Duration) (jetonclient.IssuedToken, error)) (token jetonclient.IssuedToken, err error) {
-	within := securitytoken.EnrollmentValidity
+	within := fleet.EnrollmentValidity
 	if e.within != "" {
 		within = e.within.Duration()
 	}

@@ -41,8 +41,8 @@ func (o *tokenOutput) reserving(p *cli.Program, yes *bool, run func(context.Cont
 		case o.path == "" || o.path == "-":
 			return run(ctx, c, args)
 		}
-		if held, ok := tokenInFile(o.path); ok && held.Account() != args[0] {
-			warning := fmt.Sprintf("%s has the token %s of another account; this command overwrites that token's secret, and does not revoke it", o.path, held.QualifiedName())
+		if held := foreignContent(ctx, c, o.path, args[0]); held != "" {
+			warning := "this command overwrites " + o.path + ", which has " + held
 			if err := p.ConfirmLoss(warning, "name a different --output-file", *yes); err != nil {
 				return err
 			}
@@ -55,21 +55,35 @@ func (o *tokenOutput) reserving(p *cli.Program, yes *bool, run func(context.Cont
 	}
 }
 
-// tokenInFile returns the token or the enrollment string in a file, in either format of printToken.
-func tokenInFile(path string) (token.Bearer, bool) {
+// foreignContent describes what a file holds. It returns "" for an empty file, and for a token or an enrollment string
+// of the account, in either format of printToken.
+func foreignContent(ctx context.Context, c *cli.Client, path, account string) string {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // reading a pipe would block
-		return token.Bearer{}, false
+		return ""
 	}
-	data, _ := localfile.ReadUpTo(path, cli.MaxSecretFile) // an unreadable file names no account
-	text, _ := localfile.Token(data)
+	data, unread := localfile.ReadUpTo(path, cli.MaxSecretFile)
+	text, _ := localfile.Token(data) // "" unless the file has a single value
 	var issued issuedToken
 	if json.Unmarshal(data, &issued) == nil {
 		text = issued.Token.Value
 	}
+	held, isToken := token.ParseBearer(text)
 	if enrollment, err := token.ParseEnrollment(text); err == nil {
-		return enrollment.Bearer, true
+		held, isToken = enrollment.Bearer, true
 	}
-	return token.ParseBearer(text)
+	switch {
+	case isToken && held.Account() != account:
+		return "the token " + held.QualifiedName() + " of another account; that token is not revoked"
+	case isToken, unread == nil && len(bytes.TrimSpace(data)) == 0:
+		return ""
+	case text != "": // an imported key does not name its account, and an unknown secret must not be sent to a node
+		for t := range c.API.Tokens(ctx, account) {
+			if t.Imported {
+				return ""
+			}
+		}
+	}
+	return "content that is not recognized as a token of " + account
 }
 
 // issuedToken is the output of -o json, in the form of the API's response.
