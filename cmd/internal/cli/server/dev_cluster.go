@@ -27,7 +27,7 @@ type devCluster struct {
 	bootstrapped bool   // by this run
 	version      string
 	logger       *slog.Logger
-	nodes        []*node.Node // parallel to plan; nil if not started
+	nodes        []*node.Node // parallel to plan; nil if not running
 }
 
 func newDevCluster(plan []devNode, password, version string, logger *slog.Logger) *devCluster {
@@ -154,13 +154,13 @@ func (c *devCluster) ready(ctx context.Context, n *node.Node) error {
 // wait returns when ctx ends or all nodes have stopped. A node that is removed or fails
 // does not stop the others.
 func (c *devCluster) wait(ctx context.Context) error {
-	ended := make(chan error, len(c.nodes))
-	for _, n := range c.nodes {
+	ended := make(chan int, len(c.nodes))
+	for i, n := range c.nodes {
 		go func() {
 			select {
 			case <-n.Done():
 				c.logger.Warn("a node stopped by itself", "node", n.Name(), "reason", n.Err())
-				ended <- n.Err()
+				ended <- i
 			case <-ctx.Done():
 			}
 		}()
@@ -170,20 +170,25 @@ func (c *devCluster) wait(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case err := <-ended:
-			errs = append(errs, err)
+		case i := <-ended:
+			errs = append(errs, c.nodes[i].Err())
+			if err := c.stopNode(i); err != nil { // a removed node deletes its keys only now
+				c.logger.Warn("a node was not cleaned up", "node", c.plan[i].name, "reason", err)
+			}
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func (c *devCluster) stop() error {
+func (c *devCluster) stop() error { return c.each(c.stopNode) }
+
+func (c *devCluster) stopNode(i int) error {
+	n := c.nodes[i]
+	if n == nil {
+		return nil
+	}
+	c.nodes[i] = nil
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	return c.each(func(i int) error {
-		if c.nodes[i] == nil {
-			return nil
-		}
-		return c.nodes[i].Stop(ctx)
-	})
+	return n.Stop(ctx)
 }

@@ -188,3 +188,20 @@ func (d devRun) stop() {
 }
 
 func (d devRun) config(i int) string { return filepath.Join(d.dir, fmt.Sprint("node", i), "config") }
+
+func TestARemovedNodeDeletesItsKeyWhileDevRuns(t *testing.T) {
+	t.Parallel()
+	d := startDev(t, t.TempDir(), "", "--nodes", "2")
+	key := filepath.Join(d.dir, "node1", "data", "node.key")
+	shell := exec.CommandContext(t.Context(), "sh", "-ec", d.export+`; test -f "$1"; "$0" node remove node1`, d.cmd.Path, key)
+	shell.Env = []string{testkit.AsProgram()}
+	if o := programtest.Finish(t, shell); o.Code != exitOK {
+		t.Fatalf("the removal: %+v", o)
+	}
+	testkit.Eventually(t, "node1 to delete its key", func() error {
+		if _, err := os.Stat(key); err == nil {
+			return errors.New("the key exists")
+		}
+		return nil
+	})
+}
