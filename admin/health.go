@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -113,7 +114,7 @@ func (s *Service) LocalHealth(ctx context.Context) Health {
 	info := s.nodes(ctx)
 	h := Health{ClusterName: info.ClusterName, NumberOfNodes: info.Header.Successful, Consistency: info.Consistency}
 	voters, answer, led := 0, 0, false
-	var wrong, silent []string
+	var wrong, silent, problems []string
 	for _, n := range info.Nodes {
 		if n.Voter {
 			voters++
@@ -130,7 +131,7 @@ func (s *Service) LocalHealth(ctx context.Context) Health {
 			wrong = append(wrong, n.explainState())
 		}
 		if n.Problem != "" {
-			wrong = append(wrong, n.Problem)
+			wrong, problems = append(wrong, n.Problem), append(problems, n.Problem)
 		}
 	}
 	o, known := s.peers.Overview()
@@ -141,7 +142,7 @@ func (s *Service) LocalHealth(ctx context.Context) Health {
 	switch {
 	case !led || 2*answer <= voters:
 		h.Status, h.FailureTolerance = "red", 0
-		h.Reason = strings.Join(append([]string{"this node cannot reach a leader and a majority of the voters"}, silent...), ". ")
+		h.Reason = strings.Join(slices.Concat([]string{"this node cannot reach a leader and a majority of the voters"}, silent, problems), ". ")
 	case len(wrong) > 0:
 		h.Status, h.Reason = "yellow", strings.Join(wrong, ". ")
 	case !known || o.FailureTolerance < (voters-1)/2: // the survey is older than the newest voter

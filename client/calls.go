@@ -113,7 +113,6 @@ func (c *Client) AccountCalls(ctx context.Context, account string) (calls Accoun
 type CallSummary struct {
 	Coverage
 	Services []Traffic
-	Refusals []RecentRefusal // nil if the node's release does not report them
 }
 
 // Traffic counts a service's calls of today and the six days before.
@@ -125,7 +124,7 @@ type Traffic struct {
 
 // UnmarshalJSON reads the form that Jeton sends.
 func (s *CallSummary) UnmarshalJSON(data []byte) error {
-	return s.decode(data, members{"services": &s.Services, "refusals": &s.Refusals})
+	return s.decode(data, members{"services": &s.Services})
 }
 
 // UnmarshalJSON reads the form that Jeton sends.

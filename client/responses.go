@@ -279,11 +279,9 @@ type Instance struct {
 
 // FleetFinding is a sentence about the fleet that says what to do.
 type FleetFinding struct {
-	Title   string `json:"title,omitempty"`
-	Service string `json:"service,omitempty"` // whose guards it is about
-	Text    string `json:"text"`
-	Remedy  Remedy `json:"remedy,omitzero"` // completes the sentence
-	Note    bool   `json:"note,omitempty"`  // it needs no attention
+	Text   string `json:"text"`
+	Remedy Remedy `json:"remedy,omitzero"` // completes the sentence
+	Note   bool   `json:"note,omitempty"`  // it needs no attention
 }
 
 // ForgetResult is the response of POST /_jeton/fleet/{id}/_forget.
@@ -318,25 +316,6 @@ type FileEntry struct {
 	Name string `json:"name"`
 	// Groups has the names of the nodes that have the entry. Nodes with equal entries share a group.
 	Groups [][]string `json:"groups"`
-}
-
-// RecentRefusal sums up the calls of known callers that a service has refused for one reason in the last 24 hours.
-type RecentRefusal struct {
-	Service string `json:"service"`
-	Reason  string `json:"reason"`
-	// Accounts has up to ten callers that were refused shortly before LastSeen, the latest first.
-	Accounts []string `json:"accounts"`
-	// Unproven is set if the credentials only claim to belong to Accounts, as a deleted token does.
-	Unproven bool `json:"unproven,omitempty"`
-	// Method, Path and LastSeen describe the latest call. LastSeen is in Unix milliseconds.
-	Method   string `json:"method,omitempty"`
-	Path     string `json:"path,omitempty"`
-	LastSeen int64  `json:"last_seen"`
-	// NewRule is an unused name for a rule, if a rule with Method and Path would admit the latest call.
-	NewRule string `json:"new_rule,omitempty"`
-	// Recent counts the service's refusals for this reason in the last five minutes, whoever the caller was. It is
-	// nil if they were not counted.
-	Recent *int64 `json:"recent,omitempty"`
 }
 
 // Finding is what a cluster knows about a token's value. It has no secret. Times are Unix

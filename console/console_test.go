@@ -237,7 +237,7 @@ func TestATokenSignsIn(t *testing.T) {
 		thief := withCookie(t, n, service)
 		thief.expect(200, "Sign in to Jeton")(thief.open(""))
 		ci := stranger(t, n)
-		ci.expect(200, "Cluster jeton")(ci.send("sign-in", "token="+service))
+		ci.expect(200, "The nodes of cluster jeton")(ci.send("sign-in", "token="+service))
 		n.Do("DELETE", "/_security/service/apps/ci/credential/token/build", "")
 		ci.expect(200, "Sign in to Jeton")(ci.open(""))
 

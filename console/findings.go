@@ -1,6 +1,7 @@
 package console
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -8,7 +9,7 @@ import (
 	"jeton/internal/remedy"
 )
 
-// assess judges facts. The report has times in UTC.
+// assess judges facts. The report has times in UTC, and capitalized texts.
 func (c *console) assess(facts finding.Facts) finding.Report {
 	format := func(layout string) func(int64) string {
 		return func(millis int64) string { return time.UnixMilli(millis).UTC().Format(layout) }
@@ -17,7 +18,14 @@ func (c *console) assess(facts finding.Facts) finding.Report {
 		return remedy.Spelled(remedy.Command{Command: command, Flags: flags, Operands: operands}).String()
 	}
 	facts.Now = c.Now()
-	return finding.Assess(facts, finding.Style{Command: command, Minute: format("2006-01-02 15:04 UTC"), Hour: format("in the hour from 2006-01-02 15:04 UTC")})
+	report := finding.Assess(facts, finding.Style{Command: command, Minute: format("2006-01-02 15:04 UTC"), Hour: format("in the hour from 2006-01-02 15:04 UTC")})
+	for i := range report.Findings {
+		f := &report.Findings[i]
+		for _, text := range []*string{&f.Title, &f.Cause, &f.Remedy, &f.Dismissal} {
+			*text = opening(*text, facts.Cluster.Nodes)
+		}
+	}
+	return report
 }
 
 // withoutLinksTo removes the links that would lead back to a page.
@@ -31,9 +39,10 @@ func withoutLinksTo(page string, list finding.List) finding.List {
 }
 
 // opening capitalizes a text, unless its first word may be a name, whose case matters.
-func opening(text string) string {
+func opening(text string, nodes []finding.Node) string {
 	word, _, _ := strings.Cut(text, " ")
-	if word == "" || strings.ContainsFunc(word, func(r rune) bool { return r < 'a' || r > 'z' }) {
+	isNode := slices.ContainsFunc(nodes, func(n finding.Node) bool { return n.Name == word })
+	if word == "" || isNode || strings.ContainsFunc(word, func(r rune) bool { return r < 'a' || r > 'z' }) {
 		return text
 	}
 	return capital(text)

@@ -7,7 +7,7 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-func TestAServiceIsNotShownAsEnforcedUntilSomethingAsksAboutIt(t *testing.T) {
+func TestAServiceNeedsAttentionUntilSomethingAsksAboutIt(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t, `{"allow":{"web":{"accounts":["shop/web"]}}}`)
@@ -20,7 +20,7 @@ func TestAServiceIsNotShownAsEnforcedUntilSomethingAsksAboutIt(t *testing.T) {
 		shows(`"badge warning">no request seen`)
 		s.kim.expect(200, "shop/orders has seen no request")(s.kim.open(""))
 		s.call(s.web, "GET", "/orders", 200)
-		shows(`"badge on">enforced`)
+		shows(`"badge ">called lately`)
 
 		s.call(s.report, "GET", "/orders", 403)
 		s.call("unknown", "GET", "/orders", 401)

@@ -20,6 +20,7 @@ type overviewData struct {
 	Nodes       []admin.Node
 	Services    serviceTable // the busiest ones
 	Findings    finding.List
+	Limited     bool // the caller may not see all findings
 	Rates       *rates
 	Totals      []total
 	Delegations []account.Delegation
@@ -48,10 +49,22 @@ func (c *console) overview(r *request) (view, error) {
 		}
 		data.Nodes = info.Nodes
 		data.facts.Cluster = clusterFacts(data.Health, info)
+	} else {
+		data.facts.Forbidden = []finding.Part{finding.OfNodes}
 	}
 	if r.may(account.ActionMetrics) {
 		data.Rates = c.Rates.last(c.Now())
 	}
+	c.addParts(r, &data)
+	report := c.assess(data.facts)
+	data.Findings, data.Limited = report.Findings, data.facts.Forbidden != nil
+	setVerdicts(data.Services.Rows, report)
+	return view{"overview", "Overview", data}, nil
+}
+
+// addParts reads no further part after a failure, because each part might wait as long, and the nodes matter more.
+func (c *console) addParts(r *request, data *overviewData) {
+	var failure string
 	for _, part := range []struct {
 		name   finding.Part
 		action string
@@ -59,7 +72,7 @@ func (c *console) overview(r *request) (view, error) {
 	}{
 		{finding.OfFiles, account.ActionNodesInfo, c.aboutFiles},
 		{finding.OfServices, resource.Services.Actions().Get, c.aboutServices},
-		{"accounts", account.ActionGetServiceAccounts, c.aboutAccounts},
+		{finding.OfBudgets, account.ActionGetServiceAccounts, c.aboutAccounts},
 		{finding.OfBudgets, account.ActionGetServiceAccounts, c.aboutBudgets},
 		{finding.OfTokens, account.ActionAllCredentials, c.aboutTokens},
 		{finding.OfTrusts, account.ActionGetIssuers, c.aboutIssuers},
@@ -67,19 +80,20 @@ func (c *console) overview(r *request) (view, error) {
 		{finding.OfRoleMappings, account.ActionGetRoleMappings, c.aboutRoleMappings},
 		{finding.OfPeople, account.ActionGetUser, c.aboutPeople},
 	} {
-		if !r.may(part.action) || data.facts.Cluster.Leaderless() && part.name != finding.OfFiles && part.name != finding.OfServices {
-			continue
-		}
-		if err := part.add(r, &data); err != nil { // the nodes matter more
-			_, text := c.explain(r.Context(), err)
-			data.facts.Failed(part.name, strings.TrimSuffix(text, "."))
-			break
+		switch {
+		case data.facts.Cluster.Leaderless() && part.name != finding.OfFiles && part.name != finding.OfServices:
+		case !r.may(part.action):
+			data.facts.Forbidden = append(data.facts.Forbidden, part.name)
+		case failure != "":
+			data.facts.Failed(part.name, failure)
+		default:
+			if err := part.add(r, data); err != nil {
+				_, text := c.explain(r.Context(), err)
+				failure = strings.TrimSuffix(text, ".")
+				data.facts.Failed(part.name, failure)
+			}
 		}
 	}
-	report := c.assess(data.facts)
-	data.Findings = report.Findings
-	setVerdicts(data.Services.Rows, report)
-	return view{"overview", "Overview", data}, nil
 }
 
 func clusterFacts(health admin.Health, info admin.NodesInfo) finding.Cluster {
@@ -127,7 +141,6 @@ func (c *console) aboutTokens(r *request, data *overviewData) (err error) {
 			return sample
 		}
 		var found security.TokenPage
-		q.Limit = finding.SampleSize
 		found, err = c.Security.SearchTokens(r.Context(), r.who, q)
 		for _, t := range found.Tokens {
 			sample.First = append(sample.First, finding.Token{
@@ -142,12 +155,12 @@ func (c *console) aboutTokens(r *request, data *overviewData) (err error) {
 		data.Totals = append(data.Totals, total{"Tokens", "tokens", all.Total})
 	}
 	data.facts.Tokens = finding.Tokens{
-		ExpiredInUse:  search(security.TokenSearch{ExpiredInUse: true}),
-		TwoHolders:    search(security.TokenSearch{SecondHolder: true}),
-		PreviousInUse: search(security.TokenSearch{OldValueInUse: true}),
+		ExpiredInUse:  search(security.TokenSearch{ExpiredInUse: true, Limit: finding.SampleSize}),
+		TwoHolders:    search(security.TokenSearch{SecondHolder: true, Actionable: true, Limit: finding.SampleSize}),
+		PreviousInUse: search(security.TokenSearch{OldValueInUse: true, Actionable: true, Limit: finding.SampleSize}),
 		ExpiringSoon:  search(security.TokenSearch{ExpiresWithin: finding.Soon}).Total,
 		Unused:        search(security.TokenSearch{UnusedFor: finding.UnusedFor}).Total,
-		Imported:      search(security.TokenSearch{Imported: true}).Total,
+		Imported:      search(security.TokenSearch{Imported: true, Actionable: true}).Total,
 	}
 	return err
 }

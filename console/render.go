@@ -73,7 +73,6 @@ func parseLayout(now func() time.Time) *template.Template {
 			return "this hour"
 		},
 		"utc":          func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") },
-		"opening":      opening,
 		"soon":         func(ms int64) bool { return ms != 0 && time.UnixMilli(ms).Sub(now()) < soon },
 		"past":         func(ms int64) bool { return ms != 0 && !time.UnixMilli(ms).After(now()) },
 		"join":         strings.Join,

@@ -11,6 +11,7 @@ import (
 
 	"jeton/internal/finding"
 	"jeton/internal/person"
+	"jeton/internal/reason"
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
 	"jeton/security/service"
@@ -85,9 +86,16 @@ func (c *console) services(r *request) (view, error) {
 	rows, err := c.serviceRows(r, &facts)
 	setVerdicts(rows, c.assess(facts))
 	data, show := serviceTable{Coverage: facts.Calls.Coverage, Record: serviceEditor.blank(), pager: pagerOf(r, "services")}, r.FormValue("show")
+	refusing := map[string]bool{}
+	for _, refusal := range facts.Calls.Refusals {
+		if c.Now().Sub(time.UnixMilli(refusal.LastSeen)) < reason.RecentTime {
+			refusing[refusal.Service] = true
+		}
+	}
 	rows = slices.DeleteFunc(rows, func(s serviceRow) bool {
+		wouldRefuse := s.Mode == service.Observe && s.RefusesAccounts
 		return !strings.Contains(s.Service, data.Text) || show == "observed" && !s.Unprotected ||
-			show == "refusing" && !s.RefusesAccounts && s.Verdict.State != finding.Refusing || show == "unasked" && s.Verdict.State != finding.Unasked
+			show == "refusing" && !refusing[s.Service] && !wouldRefuse || show == "unasked" && s.Verdict.State != finding.Unasked
 	})
 	if r.FormValue("sort") == "" {
 		data.column = "state"

@@ -59,6 +59,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		topicGuards:        s.localGuards,
 		topicFleet:         s.localFleet,
 		topicLastHour:      s.localHour,
+		topicLastHours:     s.localHours,
 		topicUninformed:    s.uninformedGuards,
 		topicLeaving:       s.prepareToLeave,
 		topicExpiredTokens: s.listExpiredTokens,

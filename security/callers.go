@@ -177,9 +177,7 @@ func (s *Service) CallSummary(ctx context.Context, who Identity) (service.Summar
 		return service.Summary{}, err
 	}
 	summary := report.Summary(visible.has, s.policiesIn(report.State))
-	if summary.MissingNodes == nil { // otherwise the request would wait for those nodes again
-		s.addRates(ctx, summary.Refusals)
-	}
+	s.addRates(ctx, summary)
 	return summary, nil
 }
 

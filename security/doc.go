@@ -46,7 +46,7 @@
 //
 //   - Checks for gateways and services: services.go, policies.go, gateway.go, tokenheader.go,
 //     forwardkeys.go, serviceexplain.go.
-//   - Who calls a service: callers.go, lasthour.go.
+//   - Who calls a service: callers.go, lasthour.go, refusalrates.go.
 //   - Guards, and the decisions that they cache: guards.go, guardfacts.go, guardexpired.go,
 //     guardaudit.go, guardticket.go, guardlist.go.
 //   - Automatic TLS: serviceroots.go, guardcertificates.go.

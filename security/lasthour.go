@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"iter"
 	"slices"
-	"sync"
 
 	"jeton/cluster/peer"
 	"jeton/internal/resource"
@@ -27,26 +26,6 @@ func (s *Service) LastHour(ctx context.Context, who Identity, name string) (serv
 	if err != nil {
 		return service.Hour{}, err
 	}
-	return s.lastHour(ctx, name), nil
-}
-
-// maxRates bounds the requests to each node for one summary.
-const maxRates = 32
-
-// addRates sets the field Recent of the first recent refusals.
-func (s *Service) addRates(ctx context.Context, refusals []service.Refusal) {
-	var asking sync.WaitGroup
-	asked := 0
-	for i, r := range refusals {
-		if asked < maxRates && r.LastSeen > s.now().Add(-service.RecentTime).UnixMilli() {
-			asked++
-			asking.Go(func() { refusals[i].Recent = calls.Rate(s.lastHour(ctx, r.Service), r.Reason) })
-		}
-	}
-	asking.Wait()
-}
-
-func (s *Service) lastHour(ctx context.Context, name string) service.Hour {
 	all := service.Hour{Until: s.now().UnixMilli()}
 	request, _ := json.Marshal(hourRequest{name, all.Until}) // a string and a number cannot fail
 	nodes := ask(ctx, s.peers, topicLastHour, request, func(_ peer.Member, body []byte) error {
@@ -61,7 +40,7 @@ func (s *Service) lastHour(ctx context.Context, name string) service.Hour {
 		all.MissingNodes = append(all.MissingNodes, failure.Name)
 	}
 	slices.Sort(all.MissingNodes)
-	return all
+	return all, nil
 }
 
 // localHour answers topicLastHour.

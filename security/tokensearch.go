@@ -25,6 +25,9 @@ type TokenSearch struct {
 	Offset, Limit int
 	Order         TokenOrder
 	Descending    bool
+	// Actionable leaves out the tokens that the usual remedy does not fit: rotated tokens with Imported, expired
+	// tokens with SecondHolder, and tokens that have two holders with OldValueInUse.
+	Actionable bool
 }
 
 // TokenOrder is what tokens are sorted by, before their accounts and names.
@@ -127,12 +130,15 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 }
 
 func (q TokenSearch) selects(state *fsm.State, t *fsm.ServiceToken, now time.Time) bool {
+	twoHolders := t.Renewal != nil && t.Renewal.SecondHolder.At != 0
 	switch {
+	case q.Actionable && (q.Imported && t.Previous != nil || q.SecondHolder && lifetime.HasExpired(t, now) || q.OldValueInUse && twoHolders):
+		return false
 	case q.Imported && !lifetime.HasImportedKey(t, now):
 		return false
 	case q.OldValueInUse && !OldValueInUse(t, now):
 		return false
-	case q.SecondHolder && (t.Renewal == nil || t.Renewal.SecondHolder.At == 0), q.ExpiresWithin > 0 && state.RenewsInTime(t, now.UnixMilli()):
+	case q.SecondHolder && !twoHolders, q.ExpiresWithin > 0 && state.RenewsInTime(t, now.UnixMilli()):
 		return false
 	case (q.UnusedFor > 0 || q.ExpiresWithin > 0) && lifetime.HasExpired(t, now):
 		return false

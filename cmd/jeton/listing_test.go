@@ -63,6 +63,25 @@ func TestAListThatIsCutOffIsNoSuccess(t *testing.T) {
 	}
 }
 
+func TestServicesAreListedAlthoughTheirActivityDoesNotArrive(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		a := &api{Server: testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != "/_jeton/service" {
+				<-r.Context().Done()
+			}
+			fmt.Fprint(w, `{"count":1,"services":[{"name":"shop/orders","mode":"enforce"}]}`)
+		}))}
+		for _, format := range []string{"text", "json"} {
+			began := time.Now()
+			o := a.run(t, "service", "list", "-o", format)
+			if o.code != exitOK || !strings.Contains(o.stdout, "unknown") || !strings.Contains(o.stderr, "no response arrived") || time.Since(began) > 20*time.Second {
+				t.Errorf("after %s: %+v", time.Since(began), o)
+			}
+		}
+	})
+}
+
 func TestAllTokensAreListedByAccountThenByName(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {

@@ -30,6 +30,14 @@ for (const all of document.querySelectorAll("[data-all]")) {
   });
 }
 
+// An enrolled token lives for 30 days, as on the command line, unless the user has chosen a lifetime.
+for (const enroll of document.querySelectorAll("input[type=checkbox][name=enroll]")) {
+  enroll.addEventListener("change", () => {
+    const days = enroll.form.elements.days, month = days.querySelector("[value='30']");
+    if (enroll.checked && month && days.selectedOptions[0].defaultSelected) month.selected = true;
+  });
+}
+
 for (const field of document.querySelectorAll("[data-narrow]")) {
   field.hidden = false;
   field.addEventListener("keydown", (event) => { if (event.key === "Enter") event.preventDefault(); });

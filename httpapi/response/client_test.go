@@ -20,7 +20,6 @@ var copiedTypes = []struct{ file, names string }{
 	{"internal/remedy/responses.go", "LeftBehind LeftCredential Command=Remedy"},
 	{"internal/fleet/responses.go", "List=Fleet Instance Finding=FleetFinding ForgetResult"},
 	{"internal/filecompare/responses.go", "FileComparison FileEntry"},
-	{"security/service/refusal.go", "Refusal=RecentRefusal"},
 	{"security/token/finding.go", "Finding Kind=TokenKind"},
 	{"security/keyfile/key.go", "Request=ImportRequest Key=ImportKey Result=ImportResult Problem=ImportProblem"},
 }
@@ -42,6 +41,7 @@ func TestTheClientHasTheTypesOfTheServer(t *testing.T) {
 				copied = regexp.MustCompile(`([ \]*])`+name+`\b`).ReplaceAllString(copied, "${1}"+other)
 			}
 		}
+		copied = regexp.MustCompile(`(?s)\n\t// Package client lacks the following fields.*?\n}`).ReplaceAllString(copied, "}")
 		source += strings.NewReplacer("*person.", "*", "remedy.Command", "Remedy").Replace(copied)
 	}
 	want, err := format.Source([]byte(source))

@@ -34,16 +34,18 @@ type Facts struct {
 
 	// Unread says why parts could not be read.
 	Unread map[Part]string
+	// Forbidden has the parts that the user may not see.
+	Forbidden []Part
 }
 
 // Part names some of the facts in a message.
-type Part string
+type Part = string
 
 // The parts.
 const (
+	OfNodes        Part = "nodes"
 	OfFiles        Part = "nodes' files"
-	OfServices     Part = "services"
-	OfGuards       Part = "guards"
+	OfServices     Part = "services and guards"
 	OfTokens       Part = "tokens"
 	OfTrusts       Part = "issuers and trusts"
 	OfRoleMappings Part = "role mappings"
@@ -65,7 +67,7 @@ func (f *Facts) KeepGuardsOf(name string) {
 	f.Guards.Outages = slices.DeleteFunc(f.Guards.Outages, func(o service.Outage) bool { return o.Service != name })
 }
 
-// Style is how a view writes commands, and times in Unix milliseconds.
+// Style has the functions with which a view formats commands and times. The times are Unix milliseconds.
 type Style struct {
 	Command      func(command, flags string, operands ...string) string
 	Minute, Hour func(int64) string
@@ -77,25 +79,28 @@ func (s Style) spell(c remedy.Command) string { return s.Command(c.Command, c.Fl
 type Report struct {
 	Findings List
 	Services map[string]Verdict
+	// Judge also works for a service that the facts lack, so that a list can be printed while it arrives.
+	Judge func(Service) Verdict `json:"-"`
 }
 
 // assessment collects the findings of one report.
 type assessment struct {
 	Facts
 	Style
-	found List
+	found    List
+	activity map[string]activity // by service
 }
 
 func (a *assessment) add(f Finding) { a.found = append(a.found, f) }
 
 // Assess judges the facts.
 func Assess(facts Facts, style Style) Report {
-	a := assessment{Facts: facts, Style: style, found: List{}}
+	a := assessment{Facts: facts, Style: style, found: List{}, activity: activities(facts)}
 	a.checkNodes()
 	a.checkProvider()
 	a.checkFiles()
 	a.checkFleet()
-	verdicts := a.checkServices()
+	a.checkServices()
 	a.checkRefusals()
 	a.checkLeases()
 	a.checkOutages()
@@ -106,20 +111,27 @@ func Assess(facts Facts, style Style) Report {
 	a.checkPeople()
 	a.checkUnread()
 	slices.SortStableFunc(a.found, func(x, y Finding) int { return x.Severity.Compare(y.Severity) })
-	for _, f := range a.found.Urgent() {
-		for _, name := range f.Services {
-			if v, exists := verdicts[name]; exists && f.Severity.Compare(v.Severity) < 0 {
-				verdicts[name] = Verdict{f.state, f.Severity}
-			}
-		}
+	report := Report{a.found, map[string]Verdict{}, a.judge()}
+	for _, s := range a.Services {
+		report.Services[s.name] = report.Judge(s)
 	}
-	return Report{a.found, verdicts}
+	return report
 }
 
 func (a *assessment) checkUnread() {
-	for _, part := range slices.Sorted(maps.Keys(a.Unread)) {
-		title := "the " + string(part) + " were not checked"
-		a.add(Finding{Severity: Warning, Title: title, Cause: title + ", so findings may be missing: " + a.Unread[part]})
+	byCause := map[string][]Part{}
+	for part, why := range a.Unread {
+		byCause[why] = append(byCause[why], part)
+	}
+	for _, why := range slices.Sorted(maps.Keys(byCause)) {
+		a.add(Finding{Severity: Warning, Title: "findings may be missing", Cause: "the " + SomeOf(byCause[why]) + " were not checked: " + why})
+	}
+	if a.Forbidden != nil {
+		parts := SomeOf(a.Forbidden)
+		if a.Fleet.OwnOnly {
+			parts += ", and the records of other teams"
+		}
+		a.add(Finding{Severity: Notice, Title: "your view is limited", Cause: "these were not checked, because you may not see them: " + parts})
 	}
 }
 

@@ -1,10 +1,11 @@
 // Package finding decides the state of each service, and what needs attention in a cluster. The console and the
-// commands only gather Facts and show the Report, so they cannot reach different verdicts. The commands gather the
+// commands only gather Facts and show the Report, so the same facts give the same verdict. The commands gather the
 // facts through the API, which also works with nodes of an earlier release.
 package finding
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,9 +37,16 @@ type Finding struct {
 	// Dismissal says how to end the finding without a repair.
 	Dismissal string   `json:"dismissal,omitempty"`
 	Services  []string `json:"services,omitempty"`
-	Page      string   `json:"-"` // of the console
+	Page      string   `json:"-"` // the console's page with the details
 
-	state State // of Services, unless the finding is a notice
+	state State // what Services become, unless the finding is a notice
+}
+
+// MarshalJSON writes the remedy with its command, because the remedy alone is not a whole sentence.
+func (f Finding) MarshalJSON() ([]byte, error) {
+	type plain Finding
+	f.Remedy = f.Advice()
+	return json.Marshal(plain(f))
 }
 
 // Advice returns the remedy with its command.
@@ -83,6 +91,16 @@ func fromSentence(severity Severity, title, sentence string) Finding {
 	return Finding{Severity: severity, Title: title, Cause: cause, Remedy: remedy}
 }
 
+// selfTitled is like fromSentence, and takes the title from the first clause of the cause.
+func selfTitled(severity Severity, sentence string) Finding {
+	f := fromSentence(severity, "", sentence)
+	f.Title, _, _ = strings.Cut(f.Cause, ": ")
+	if !strings.Contains(f.Title, ", but ") { // a contrast needs both of its halves
+		f.Title, _, _ = strings.Cut(f.Title, ", ")
+	}
+	return f
+}
+
 func join(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
 }
@@ -94,10 +112,10 @@ func count(n int, singular, plural string) string {
 	return fmt.Sprint(n, " ", plural)
 }
 
-// someOf lists the first of the names.
-func someOf(names []string) string {
+// SomeOf lists the first of the names in order, each once.
+func SomeOf(names []string) string {
 	const shown = 20
-	if len(names) > shown {
+	if names = slices.Compact(slices.Sorted(slices.Values(names))); len(names) > shown {
 		return fmt.Sprintf("%s, and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
 	}
 	return strings.Join(names, ", ")

@@ -37,8 +37,8 @@ func TestNodesWhoseProviderDiffersAreNamed(t *testing.T) {
 
 func TestAServiceIsEnforcedOnlyOnEvidence(t *testing.T) {
 	const name = "shop/orders"
-	now := time.Now()
-	called := func(ago time.Duration) service.Summary {
+	now, empty := time.Now(), fleet.List{Instances: []fleet.Instance{}}
+	calls := func(ago time.Duration) service.Summary {
 		return service.Summary{Services: []service.Traffic{{Service: name, LastSeen: now.Add(-ago).UnixMilli()}}}
 	}
 	lost := func(last bool) fleet.List {
@@ -49,16 +49,49 @@ func TestAServiceIsEnforcedOnlyOnEvidence(t *testing.T) {
 		facts Facts
 		want  State
 	}{
-		{"a gateway has just asked", Facts{Calls: called(time.Minute)}, Enforced},
-		{"nothing has asked lately", Facts{Calls: called(time.Hour)}, Idle},
-		{"its guard may be at a missing node", Facts{Calls: called(time.Hour), Guards: service.Guards{MissingNodes: []string{"node2"}}}, Unknown},
-		{"the guards cannot be read", Facts{Calls: called(0), Unread: map[Part]string{OfGuards: "timeout"}}, Unknown},
-		{"its guard was just lost", Facts{Calls: called(0), Fleet: lost(false)}, Unknown},
-		{"the node has left out the finding about its guard", Facts{Calls: called(0), Fleet: lost(true)}, NoGuard},
+		{"a gateway has just asked", Facts{Calls: calls(time.Minute), Fleet: empty}, called},
+		{"a proxy does not pass the request for the fleet", Facts{Calls: calls(time.Minute)}, unknown},
+		{"nothing has asked lately", Facts{Calls: calls(time.Hour), Fleet: empty}, idle},
+		{"its guard may be at a missing node", Facts{Calls: calls(time.Hour), Fleet: empty, Guards: service.Guards{MissingNodes: []string{"node2"}}}, unknown},
+		{"the guards cannot be read", Facts{Calls: calls(0), Unread: map[Part]string{OfServices: "timeout"}}, unknown},
+		{"its guard was just lost", Facts{Calls: calls(0), Fleet: lost(false)}, unknown},
+		{"the node has left out the finding about its guard", Facts{Calls: calls(0), Fleet: lost(true)}, NoGuard},
 	} {
-		c.facts.Now, c.facts.Services = now, []Service{{Name: name}}
+		c.facts.Now, c.facts.Services = now, []Service{{name: name}}
 		if got := Assess(c.facts, Style{Command: shell.CommandWithFlags}).Services[name].State; got != c.want {
 			t.Errorf("when %s, the service is %s, want %s", c.when, got, c.want)
+		}
+	}
+}
+
+func TestEachProblemHasOneFindingThatNamesIt(t *testing.T) {
+	const name = "shop/orders"
+	now := time.Now()
+	for _, c := range []struct {
+		when  string
+		facts Facts
+		want  []string
+	}{
+		{"a read replica is unhealthy and late",
+			Facts{Cluster: Cluster{Nodes: []Node{{Name: "far", State: "unwell"}}, Warnings: []string{"far has been late for 12s, recently by up to 1s: it is overloaded"}}},
+			[]string{"critical: far is unhealthy", "warning: far has been late for 12s"}},
+		{"there is no leader",
+			Facts{Cluster: Cluster{Status: "red", Reason: "no majority. a is down. the clock of c is ahead; use NTP", Nodes: []Node{{Name: "a", State: "silent"}, {Name: "b", State: "silent"}}}},
+			[]string{"critical: the cluster has no leader", "critical: a does not respond", "critical: b does not respond", "warning: the clock of c is ahead"}},
+		{"a node of an earlier release has counted refusals",
+			Facts{Calls: service.Summary{Services: []service.Traffic{{Service: name, Refused: 1, LastSeen: now.UnixMilli()}}}},
+			[]string{"warning: shop/orders has refused calls"}},
+		{"no finding of the fleet names the service",
+			Facts{Services: []Service{ServiceOf(name, service.Service{})}, Fleet: fleet.List{Instances: []fleet.Instance{{Kind: fleet.Guard, Service: name, LastGuard: true}}}},
+			[]string{"critical: guards are lost or fail"}},
+	} {
+		c.facts.Now = now
+		var got []string
+		for _, f := range Assess(c.facts, Style{Command: shell.CommandWithFlags}).Findings.Urgent() {
+			got = append(got, string(f.Severity)+": "+f.Title)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("when %s, the findings are %q, want %q", c.when, got, c.want)
 		}
 	}
 }

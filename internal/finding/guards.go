@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"jeton/internal/fleet"
 )
 
 func (a *assessment) checkFleet() {
@@ -23,8 +21,8 @@ func (a *assessment) checkFleet() {
 		if found.Remedy.Command != "" {
 			f.Command = a.spell(found.Remedy)
 		}
-		if repair, dismisses := strings.CutSuffix(f.Remedy, "; "+fleet.Dismissal); dismisses {
-			f.Remedy, f.Command, f.Dismissal = repair, "", fleet.Dismissal+": "+f.Command
+		if i := strings.LastIndex(f.Remedy, "; "); found.Dismisses && i >= 0 {
+			f.Remedy, f.Command, f.Dismissal = f.Remedy[:i], "", f.Advice()[i+len("; "):]
 		}
 		a.add(f)
 	}
@@ -40,22 +38,25 @@ func (g *group) add(service, phrase string) {
 // addGroup completes the finding's cause with the group's phrases. It adds nothing for an empty group.
 func (a *assessment) addGroup(g group, f Finding) {
 	if g.services != nil {
-		f.Cause += ": " + someOf(g.phrases)
+		f.Cause += ": " + SomeOf(g.phrases)
 		f.Services, f.state, f.Page = slices.Compact(g.services), Degraded, "services"
 		a.add(f)
 	}
 }
 
 func (a *assessment) checkLeases() {
-	var suspended, without group
+	var lost, suspended, without group
 	for _, g := range a.Guards.Guards {
 		switch name := fmt.Sprintf("%q of %s at %s", g.Name, g.Service, g.Node); {
+		case a.activity[g.Service].hasLost(g):
+			lost.add(g.Service, name)
 		case g.SuspendedUntil != 0:
 			suspended.add(g.Service, name)
 		case !g.HasLease:
 			without.add(g.Service, name)
 		}
 	}
+	a.addGroup(lost, Finding{Severity: Warning, Title: "guards are lost", Cause: "guards that have just lost contact", Remedy: "start or reconnect them"})
 	a.addGroup(suspended, Finding{Severity: Warning, Title: "leases are suspended",
 		Cause:  "guards whose leases are suspended, because a guard of their service or namespace has delayed revocations",
 		Remedy: "the node's log names that guard: check whether it crashed, hangs or is partitioned"})
@@ -89,11 +90,11 @@ func (a *assessment) checkOutages() {
 		}
 	}
 	a.addGroup(atNodes, Finding{Severity: Critical, Title: "a lost node may admit revoked callers",
-		Cause:  "services that may run on their outage time at a node that is down or cut off",
+		Cause:  "services that may run on their outage time at a node that is down or partitioned",
 		Remedy: "start that node, repair its network, or remove it and declare it dead"})
 	a.addGroup(atGuards, Finding{Severity: Critical, Title: "a lost guard may admit revoked callers",
-		Cause:  "services that may run on their outage time at a guard that has crashed or is cut off",
-		Remedy: "reconnect that guard, or revocations warn about them until then"})
+		Cause:  "services that may run on their outage time at a guard that has crashed or is partitioned",
+		Remedy: "reconnect that guard; otherwise, revocations warn about these services for the time that is left"})
 	a.addGroup(withoutEffect, Finding{Severity: Warning, Title: "outage times have no effect",
 		Cause:  "services whose outage time has no effect, because auth.consistency is quorum",
 		Remedy: "remove their outage times, or change that setting"})

@@ -17,7 +17,7 @@ type Cluster struct {
 	Warnings       []string
 }
 
-// Leaderless reports whether reading records is pointless, because each request would wait until it times out.
+// Leaderless reports whether the cluster has no leader. A request for records then waits until it times out.
 func (c Cluster) Leaderless() bool { return c.Status == "red" }
 
 // Node has the fields of an admin.Node that findings depend on.
@@ -30,18 +30,19 @@ type Node struct {
 }
 
 func (a *assessment) checkNodes() {
-	if a.Cluster.Reason != "" {
-		for i, sentence := range strings.Split(a.Cluster.Reason, ". ") { // a sentence for each node
-			if i == 0 && a.Cluster.Leaderless() {
-				a.add(Finding{Severity: Critical, Title: "the cluster has no leader", Cause: sentence,
-					Remedy: "start or reconnect the missing voters; until then, the tokens are not shown, nor trusts, services and budgets"})
-			} else {
-				a.add(a.aboutNode(sentence))
-			}
-		}
+	sentences := append(strings.Split(a.Cluster.Reason, ". "), a.Cluster.Warnings...)
+	if a.Cluster.Leaderless() {
+		a.add(Finding{Severity: Critical, Title: "the cluster has no leader", Cause: sentences[0],
+			Remedy: "start or reconnect the missing voters; until then, the tokens are not shown, nor trusts, services and budgets"})
+		sentences = sentences[1:]
 	}
-	for _, warning := range a.Cluster.Warnings {
-		a.add(a.aboutNode(warning))
+	for _, n := range a.Cluster.Nodes {
+		sentences = a.checkState(n, sentences)
+	}
+	for _, sentence := range sentences {
+		if sentence != "" {
+			a.add(selfTitled(Warning, sentence))
+		}
 	}
 	var unaudited []string
 	for _, n := range a.Cluster.Nodes {
@@ -58,32 +59,31 @@ func (a *assessment) checkNodes() {
 			Remedy: "add two nodes, which join with a token from", Command: a.Command("jeton node join-token", "")})
 	}
 	if unaudited != nil {
-		a.add(Finding{Severity: Notice, Title: "no audit log", Cause: "the audit log is off on " + someOf(unaudited), Remedy: "turn it on with xpack.security.audit.enabled=true"})
+		a.add(Finding{Severity: Notice, Title: "no audit log", Cause: "the audit log is off on " + SomeOf(unaudited), Remedy: "turn it on with xpack.security.audit.enabled=true"})
 	}
 }
 
-// aboutNode returns the finding for a sentence of the cluster's health. A sentence about a node's state begins with
-// the node's name.
-func (a *assessment) aboutNode(sentence string) Finding {
-	f := fromSentence(Warning, "the nodes need attention", sentence)
-	i := slices.IndexFunc(a.Cluster.Nodes, func(n Node) bool { return strings.HasPrefix(sentence, n.Name+" ") })
-	if i < 0 {
-		return f
+// checkState reports a node that does not work. It returns the sentences of the cluster's health that it has not used.
+func (a *assessment) checkState(n Node, sentences []string) []string {
+	problem, broken := map[string]string{"silent": "does not respond", "uncallable": "accepts no connections", "unwell": "is unhealthy"}[n.State]
+	if !broken {
+		return sentences
 	}
-	switch n := a.Cluster.Nodes[i]; n.State {
-	case "silent":
-		f.Severity, f.Title = Critical, n.Name+" does not respond"
-		if !a.Cluster.Leaderless() {
-			f.Dismissal = "if it will not come back, remove it with: " + a.Command("jeton node remove", "", n.Name)
-		}
-	case "uncallable":
-		f.Severity, f.Title = Critical, n.Name+" accepts no connections"
-	case "unwell":
-		f.Severity, f.Title, f.Remedy = Critical, n.Name+" is unhealthy", cmp.Or(f.Remedy, "read the reason in its log")
-	default:
-		f.Title = n.Name + " needs attention"
+	title, beginning := n.Name+" "+problem, n.Name+" "
+	if n.State == "unwell" { // such a node still sends warnings about other things
+		beginning += "is unwell"
 	}
-	return f
+	f := fromSentence(Critical, title, title)
+	if i := slices.IndexFunc(sentences, func(s string) bool { return strings.HasPrefix(s, beginning) }); i >= 0 {
+		f = fromSentence(Critical, title, sentences[i])
+		sentences = slices.Delete(sentences, i, i+1)
+	}
+	f.Remedy = cmp.Or(f.Remedy, "read the reason in its log")
+	if n.State == "silent" && !a.Cluster.Leaderless() {
+		f.Dismissal = "if it will not come back, remove it with: " + a.Command("jeton node remove", "", n.Name)
+	}
+	a.add(f)
+	return sentences
 }
 
 // withProvider returns the first node that has an identity provider.
@@ -134,6 +134,6 @@ func (a *assessment) checkFiles() {
 		a.add(fromSentence(Warning, "the nodes' files need attention", warning))
 	}
 	for _, note := range a.FileNotes {
-		a.add(fromSentence(Notice, "the nodes' files", note))
+		a.add(selfTitled(Notice, note))
 	}
 }

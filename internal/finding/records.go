@@ -49,12 +49,12 @@ func (a *assessment) checkRoleMappings() {
 	}
 	if open != nil {
 		a.add(Finding{Severity: Critical, Title: count(len(open), "role mapping matches", "role mappings match") + " everybody", Page: "role-mappings",
-			Cause:  "role mappings that match everybody who can sign in at the provider: " + someOf(open),
+			Cause:  "role mappings that match everybody who can sign in at the provider: " + SomeOf(open),
 			Remedy: "require a group, a name or a claim in their rules"})
 	}
 	if doubtful != nil {
 		a.add(Finding{Severity: Warning, Title: count(len(doubtful), "role mapping has a warning", "role mappings have warnings"), Page: "role-mappings",
-			Cause:  "role mappings with warnings: " + someOf(doubtful) + "; in " + doubtful[0] + ", " + first,
+			Cause:  "role mappings with warnings: " + SomeOf(doubtful) + "; in " + doubtful[0] + ", " + first,
 			Remedy: "correct their rules"})
 	}
 }
@@ -81,7 +81,7 @@ func (a *assessment) checkPeople() {
 	if a.DisabledEarlier != nil {
 		a.add(Finding{Severity: Warning, Title: "disabled people may sign in again", Page: "people",
 			Cause: "people who were disabled under a different op.issuer or rp.client_id can sign in again if their name and identifiers have changed: " +
-				someOf(a.DisabledEarlier),
+				SomeOf(a.DisabledEarlier),
 			Remedy: "make sure that the provider refuses them, then clear this warning with", Command: a.Command("jeton user enable", "", "USERNAME")})
 	}
 }

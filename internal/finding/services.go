@@ -1,7 +1,9 @@
 package finding
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"jeton/internal/fleet"
 	"jeton/internal/servicelint"
@@ -19,9 +21,10 @@ const (
 	Observed State = "observed"
 	Public   State = "public"
 	Unasked  State = "no-request" // it has neither a guard nor a known call
-	Unknown  State = "unknown"    // facts are missing, or its guard is lost but may still reconnect
-	Idle     State = "idle"       // no guard is connected, and no gateway has asked lately
-	Enforced State = "enforced"
+	Enforced State = "enforced"   // a guard is connected
+	unknown  State = "unknown"    // facts are missing, or its guard is lost but may still reconnect
+	called   State = "called"     // its recent calls came through a gateway, or through a guard that has stopped since
+	idle     State = "idle"       // no guard is connected, and no gateway has asked lately
 )
 
 // Phrase returns the state for people.
@@ -33,6 +36,8 @@ func (s State) Phrase() string {
 		return string(s) + ", not protected"
 	case Unasked:
 		return "no request seen"
+	case called:
+		return "called lately"
 	default:
 		return string(s)
 	}
@@ -46,7 +51,7 @@ type Verdict struct {
 
 // Service is what findings need of a service's settings, which can be large.
 type Service struct {
-	Name             string
+	name             string
 	observed, public bool
 }
 
@@ -55,54 +60,101 @@ func ServiceOf(name string, settings service.Service) Service {
 	return Service{name, settings.Mode == service.Observe, servicelint.OpenPath(settings) != ""}
 }
 
-// checkServices reports the services that nothing protects. It returns the verdicts that hold unless a finding is
-// more urgent.
-func (a *assessment) checkServices() map[string]Verdict {
-	lastCall, guarded, lost, broken := map[string]int64{}, map[string]bool{}, map[string]bool{}, map[string]State{}
-	for _, t := range a.Calls.Services {
-		lastCall[t.Service] = t.LastSeen
-	}
-	for _, g := range a.Guards.Guards {
-		guarded[g.Service] = true
+// activity is what the calls, the guards and the fleet say about one service.
+type activity struct {
+	lastCall  int64
+	guarded   bool
+	lostHosts []string
+	broken    State // NoGuard, Degraded or empty
+}
+
+// hasLost reports whether a session belongs to a lost guard. A node keeps such a session for a few seconds.
+func (s activity) hasLost(g service.Guard) bool {
+	return !g.HasLease && slices.Contains(s.lostHosts, fleet.Host(g.Name))
+}
+
+func activities(facts Facts) map[string]activity {
+	all := map[string]activity{}
+	for _, t := range facts.Calls.Services {
+		all[t.Service] = activity{lastCall: t.LastSeen}
 	}
 	// A node limits the fleet's findings for each namespace, so the states come from the instances.
-	for _, i := range a.Fleet.Instances {
+	for _, i := range facts.Fleet.Instances {
+		s := all[i.Service]
 		switch {
 		case i.Kind != fleet.Guard:
-		case i.LastGuard && a.Fleet.MissingNodes == nil:
-			broken[i.Service] = NoGuard
+		case i.LastGuard && facts.Fleet.MissingNodes == nil:
+			s.broken = NoGuard
 		case i.Problem != "":
-			broken[i.Service] = Degraded
+			s.broken = Degraded
 		case i.State == fleet.Lost:
-			lost[i.Service] = true
+			s.lostHosts = append(s.lostHosts, i.Host)
+		}
+		all[i.Service] = s
+	}
+	for _, g := range facts.Guards.Guards {
+		s := all[g.Service]
+		s.guarded = true
+		all[g.Service] = s
+	}
+	return all
+}
+
+// baseVerdict returns the verdict that holds unless a finding is more urgent.
+func (a *assessment) baseVerdict(s Service) Verdict {
+	switch seen := a.activity[s.name]; {
+	case s.observed:
+		return Verdict{Observed, Warning}
+	case s.public:
+		return Verdict{Public, Warning}
+	case a.Unread[OfServices] != "", seen.broken != "":
+	case seen.guarded:
+		return Verdict{State: Enforced}
+	case seen.lostHosts != nil, a.Fleet.Instances == nil:
+	case a.isRecent(seen.lastCall):
+		return Verdict{State: called}
+	case a.Calls.Services == nil, a.Calls.MissingNodes != nil, a.Guards.MissingNodes != nil:
+	case seen.lastCall == 0:
+		return Verdict{Unasked, Warning}
+	default:
+		return Verdict{State: idle}
+	}
+	return Verdict{State: unknown}
+}
+
+// judge returns Report.Judge. The findings must be sorted.
+func (a *assessment) judge() func(Service) Verdict {
+	worst := map[string]Verdict{}
+	for _, f := range a.found.Urgent() {
+		for _, name := range f.Services {
+			worst[name] = cmp.Or(worst[name], Verdict{f.state, f.Severity})
 		}
 	}
-	unread := a.Unread[OfServices] != "" || a.Unread[OfGuards] != ""
-	partial := a.Calls.Services == nil || a.Calls.MissingNodes != nil || a.Guards.MissingNodes != nil
-	verdicts, names := map[string]Verdict{}, map[State][]string{}
+	return func(s Service) Verdict {
+		if broken := a.activity[s.name].broken; broken != "" {
+			return Verdict{broken, Critical}
+		}
+		if base := a.baseVerdict(s); base.Severity.Compare(worst[s.name].Severity) <= 0 {
+			return base
+		}
+		return worst[s.name]
+	}
+}
+
+// checkServices reports the services that nothing protects, and the broken services that no finding of the fleet names.
+func (a *assessment) checkServices() {
+	names := map[State][]string{}
+	var unnamed group
 	for _, s := range a.Services {
-		state := Idle
-		switch {
-		case s.observed:
-			state = Observed
-		case s.public:
-			state = Public
-		case unread, broken[s.Name] != "", lost[s.Name] && !guarded[s.Name]:
-			state = Unknown
-		case guarded[s.Name], a.isRecent(lastCall[s.Name]):
-			state = Enforced
-		case partial:
-			state = Unknown
-		case lastCall[s.Name] == 0:
-			state = Unasked
-		}
-		verdicts[s.Name], names[state] = Verdict{State: state}, append(names[state], s.Name)
-		if broken[s.Name] != "" {
-			verdicts[s.Name] = Verdict{broken[s.Name], Critical}
+		state := a.baseVerdict(s).State
+		names[state] = append(names[state], s.name)
+		if a.activity[s.name].broken != "" && !slices.ContainsFunc(a.Fleet.Findings, func(f fleet.Finding) bool { return f.Service == s.name && !f.Note }) {
+			unnamed.add(s.name, s.name)
 		}
 	}
+	a.addGroup(unnamed, Finding{Severity: Critical, Title: "guards are lost or fail", Cause: "services with a guard that is lost or has a problem",
+		Remedy: "find those guards in 'jeton fleet list', and start them or read their logs"})
 	a.reportUnprotected(names)
-	return verdicts
 }
 
 func (a *assessment) reportUnprotected(names map[State][]string) {
@@ -113,19 +165,19 @@ func (a *assessment) reportUnprotected(names map[State][]string) {
 		}
 		a.add(Finding{Severity: Warning, state: Observed, Services: all, Page: "services?show=observed",
 			Title:  subject(all, "is", "are") + " only observed",
-			Cause:  "services that are only observed, and so not protected: " + someOf(all),
+			Cause:  "services that are only observed, and so not protected: " + SomeOf(all),
 			Remedy: "once the rules admit the callers, enforce them with", Command: a.Command("jeton service update", "--mode enforce", operand)})
 	}
 	if all := names[Public]; all != nil {
 		a.add(Finding{Severity: Warning, state: Public, Services: all, Page: "services?show=observed",
 			Title:  subject(all, "has", "have") + " only public paths",
-			Cause:  "services whose paths are all public, and so not protected: " + someOf(all),
+			Cause:  "services whose paths are all public, and so not protected: " + SomeOf(all),
 			Remedy: "list only the paths that need no credential, with 'jeton service update --public'"})
 	}
 	if all := names[Unasked]; all != nil {
 		a.add(Finding{Severity: Warning, state: Unasked, Services: all, Page: "services?show=unasked",
 			Title:  subject(all, "has", "have") + " seen no request",
-			Cause:  "services with no guard and no known call, so that perhaps nothing enforces their rules: " + someOf(all),
+			Cause:  "services with no guard and no known call, so that perhaps nothing enforces their rules: " + SomeOf(all),
 			Remedy: "start 'jeton guard' in front of each service, or send a request through its gateway"})
 	}
 }

@@ -16,7 +16,7 @@ const (
 	SampleSize = 10
 )
 
-// Tokens has the service tokens that need attention.
+// Tokens has the service tokens that need attention. It leaves out the same tokens as security.TokenSearch.Actionable.
 type Tokens struct {
 	ExpiredInUse, TwoHolders, PreviousInUse Sample
 	ExpiringSoon, Unused, Imported          int
@@ -56,15 +56,12 @@ func (a *assessment) checkTokens() {
 		a.add(a.aboutExpired(t))
 	}
 	for _, t := range a.Tokens.TwoHolders.First {
-		if t.Expires == 0 || t.Expires > a.Now.UnixMilli() {
-			a.add(a.aboutTwoHolders(t))
-		}
+		a.add(a.aboutTwoHolders(t))
 	}
 	for _, t := range a.Tokens.PreviousInUse.First {
-		if t.SecondHolder.At == 0 { // otherwise the caller may be an attacker, who must not get the new secret
-			a.add(a.aboutPrevious(t))
-		}
+		a.add(a.aboutPrevious(t))
 	}
+	const onlyOnce = "only once, because a second rotation ends the grace period of the first; list them with"
 	for _, kind := range []struct {
 		n                                 int
 		severity                          Severity
@@ -73,9 +70,9 @@ func (a *assessment) checkTokens() {
 		{a.Tokens.ExpiredInUse.Total - SampleSize, Critical, "more tokens have expired", "more expired tokens that are still being sent", "they are marked in", "", "expired"},
 		{a.Tokens.TwoHolders.Total - SampleSize, Critical, "more tokens were copied or stolen", "more tokens that have two holders", "they have second_holder in", "-o json", "holders"},
 		{a.Tokens.PreviousInUse.Total - SampleSize, Warning, "more rotations are unfinished", "more previous secrets that are still in use", "they are marked in", "", "previous"},
-		{a.Tokens.ExpiringSoon, Warning, "tokens expire soon", "tokens that expire within 7 days", "rotate those that are still needed; list them with", "--expiring 7d", "expiring-7"},
+		{a.Tokens.ExpiringSoon, Warning, "tokens expire soon", "tokens that expire within 7 days", "rotate those that are still needed with --expires, but " + onlyOnce, "--expiring 7d", "expiring-7"},
 		{a.Tokens.Unused, Warning, "tokens are unused", "tokens that were not used for " + UnusedText, "revoke those that nothing needs; list them with", "--unused " + UnusedText, "unused-90"},
-		{a.Tokens.Imported, Notice, "imported keys remain", "tokens that still have an imported key", "rotate them; list them with", "--imported", "imported"},
+		{a.Tokens.Imported, Notice, "imported keys remain", "imported keys that were not rotated yet", "rotate each token " + onlyOnce, "--imported", "imported"},
 	} {
 		if kind.n > 0 {
 			a.add(Finding{Severity: kind.severity, Title: kind.title, Cause: fmt.Sprint(kind.cause, ": ", kind.n),

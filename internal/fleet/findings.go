@@ -16,8 +16,7 @@ const (
 
 	forgetCommand, listCommand = "jeton fleet forget", "jeton fleet list"
 
-	// Dismissal ends the text of a finding whose command silences the finding, and repairs nothing.
-	Dismissal = "if the service no longer needs it, declare it dead with"
+	ifDead = "if that process is dead, even if you have started a new one, declare that with"
 )
 
 // findings says what to do about a list. Instances of one account that have the same trouble share a finding.
@@ -114,25 +113,27 @@ func findingAbout(trouble string, group []Instance, missingNodes []string, now t
 			Text: "no node that responds is in contact with " + some(group, seen) + "; first start or remove " + strings.Join(missingNodes, ", ")}
 	case trouble == unguarded:
 		text := "the service " + first.Service + " has no guard, because " + seen(first) + " vanished without shutting down"
+		dismissal := "if the service no longer needs it, declare it dead with"
 		if until != 0 && first.State == Lost {
 			text += ", and revocations warn about it for another " + left
+			dismissal = ifDead
 		}
-		return Finding{Title: first.Service + " has no guard", Text: text + "; start it, or read in its log why no node accepts it; " + Dismissal, Remedy: forget}
+		return Finding{Title: first.Service + " has no guard", Text: text + "; start it, or read in its log why no node accepts it; " + dismissal, Remedy: forget, Dismisses: true}
 	case trouble == Forgotten:
 		declared := func(i Instance) string { return Name(i) + " by " + i.ForgottenBy }
 		return Finding{Title: "declared dead", Note: true, Text: "for another " + left + ", revocations hold only if these are really dead, as declared: " + some(group, declared)}
 	case first.Kind == Cluster:
-		return Finding{Title: "the previous cluster may still admit callers", Remedy: forget,
+		return Finding{Title: "the previous cluster may still admit callers", Remedy: forget, Dismisses: true,
 			Text: "revocations warn for another " + left + ", because after a recovery or a restore into a new cluster, guards and nodes " +
-				"of the previous cluster may still admit callers; once you have stopped or reconnected all of them, declare that with"}
+				"of the previous cluster may still admit callers; stop or reconnect all of them; once you have done so, declare that with"}
 	case trouble == warning:
-		return Finding{Title: "a lost " + first.Kind + " may admit revoked callers", Remedy: forget,
+		return Finding{Title: "a lost " + first.Kind + " may admit revoked callers", Remedy: forget, Dismisses: true,
 			Text: "revocations warn for another " + left + " about " + some(group, seen) +
-				"; reconnect it if it is partitioned; if that process is dead, even if you have started a new one, declare that with"}
+				"; reconnect it if it is partitioned; " + ifDead}
 	case trouble == unreleased:
-		return Finding{Title: "an earlier session may admit revoked callers", Remedy: forget,
+		return Finding{Title: "an earlier session may admit revoked callers", Remedy: forget, Dismisses: true,
 			Text: "revocations warn for another " + left + " about " + some(group, seen) +
-				"; if this persists, restart that guard so that it cannot rely on the session, and then declare the session dead with"}
+				"; if this persists, restart that guard so that it cannot rely on the session; then declare the session dead with"}
 	case trouble == NotAdmitted:
 		return Finding{Title: first.Account + " cannot call " + first.Service, Remedy: command("jeton service show", first.Service),
 			Text: who + " cannot call " + first.Service +

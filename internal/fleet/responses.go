@@ -56,11 +56,16 @@ type Instance struct {
 
 // Finding is a sentence about the fleet that says what to do.
 type Finding struct {
-	Title   string         `json:"title,omitempty"`
-	Service string         `json:"service,omitempty"` // whose guards it is about
-	Text    string         `json:"text"`
-	Remedy  remedy.Command `json:"remedy,omitzero"` // completes the sentence
-	Note    bool           `json:"note,omitempty"`  // it needs no attention
+	Text   string         `json:"text"`
+	Remedy remedy.Command `json:"remedy,omitzero"` // completes the sentence
+	Note   bool           `json:"note,omitempty"`  // it needs no attention
+
+	// Package client lacks the following fields.
+
+	Title   string `json:"title,omitempty"`
+	Service string `json:"service,omitempty"` // whose guards it is about
+	// Dismisses is set if Remedy and the Text after its last semicolon end the finding without a repair.
+	Dismisses bool `json:"dismisses,omitempty"`
 }
 
 // ForgetResult is the response of POST /_jeton/fleet/{id}/_forget.

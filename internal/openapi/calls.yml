@@ -75,17 +75,16 @@ components:
           description: The calls of known callers that enforced services have refused in the last 24 hours, by service and reason.
           items:
             type: object
-            required: [service, reason, accounts, last_seen]
+            required: [service, reason, accounts, last_seen, recent]
             properties:
               service: {type: string}
               reason: {type: string}
               accounts: {$ref: Strings, description: "Up to ten callers, the latest first."}
               unproven: {type: boolean, description: The credentials only claim to belong to these accounts.}
-              method: {type: string}
-              path: {type: string}
+              calls: {$ref: Strings, description: "Up to ten calls, the latest first. Each is a method and only the first segment of a path."}
               last_seen: {$ref: UnixMillis}
-              new_rule: {type: string, description: An unused name for a rule that would admit the latest call.}
-              recent: {type: integer, format: int64, description: "All refusals for this reason in the last five minutes, if they were counted."}
+              recent: {type: integer, format: int64, description: The refusals in this minute and the four before. It can include other callers' refusals for this reason.}
+              partial: {type: boolean, description: "The count in recent may be too low, as when a node is down."}
     Calls:
       type: object
       required: [outcome, count, last_seen, days]

@@ -82,6 +82,7 @@ components:
               service: {type: string, description: The service whose guards the finding is about.}
               text: {type: string}
               remedy: {$ref: CommandLine, description: The command that completes the text.}
+              dismisses: {type: boolean, description: The command and the text after the last semicolon end the finding without a repair.}
               note: {type: boolean, description: It needs no attention.}
         own_only: {type: boolean, description: The caller sees only the accounts that it manages.}
         warned_services: {$ref: Strings, description: "The services about which revocations warn because of a lost guard in this list, and `*` for a removed node or a previous cluster."}

@@ -93,7 +93,7 @@ type Summary struct {
 	Coverage
 	Services []Traffic `json:"services"`
 	// Refusals are those of the enforced services, in the same order.
-	Refusals []Refusal `json:"refusals"`
+	Refusals []reason.Refusal `json:"refusals"`
 }
 
 // Traffic counts a service's calls of today and the six days before.

@@ -17,6 +17,9 @@ func TestAMachineIsEnrolledInTheBrowserAndAppearsInTheFleet(t *testing.T) {
 	b.signIn(n)
 	b.open(n.URL() + "/_console/account?account=shop/web")
 	b.do(chromedp.Click(chromedp.CSS("[name=enroll]")))
+	if days, _ := chromedp.Run(b.ctx, chromedp.Evaluate[string](`document.querySelector("[name=days]").value`)); days != "30" {
+		t.Errorf("an enrolled token lives for %s days, want 30", days)
+	}
 	b.fill("create-token", "token", "web1\r")
 	b.sees("jeton enroll DIRECTORY")
 	b.check("enrollment-string")

@@ -65,7 +65,7 @@ var rules = []rule{
 		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/child", "cmd/internal/cli/identity", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/system/logthrottle", "internal/person", "security/token"},
 		foreign: []string{"github.com/spf13"},
 	},
-	commands("record", "internal/finding", "internal/fleet", "internal/remedy", "cmd/internal/cli/identity", "internal/person", "internal/rolemapping", "internal/text/wildcard", "internal/text/bytesize", "internal/text/timevalue", "internal/text/levenshtein", "internal/servicelint", "internal/text/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
+	commands("record", "internal/finding", "cmd/internal/cli/identity", "internal/person", "internal/rolemapping", "internal/text/wildcard", "internal/text/bytesize", "internal/text/timevalue", "internal/text/levenshtein", "internal/servicelint", "internal/text/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("renewal", "security/token", "security/workload"),
 	commands("server", "cmd/internal/cli/apply", "cmd/internal/cli/child", "node", "node/settings", "security/token"),
 	{
@@ -142,7 +142,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/finding",
-		ours: []string{"internal/fleet", "internal/person", "internal/remedy", "internal/rolemapping", "internal/servicelint", "internal/text/bytesize", "internal/text/shell", "security/service", "security/trust"},
+		ours: []string{"internal/fleet", "internal/person", "internal/remedy", "internal/rolemapping", "internal/servicelint", "internal/text/bytesize", "security/service", "security/trust"},
 	},
 	{
 		pkg:  "internal/fleet",

@@ -186,7 +186,20 @@ func (c *Counter) Totals() iter.Seq[service.Calls] {
 
 // Hour returns a service's calls at this node, up to the minute of a time in Unix milliseconds.
 func (c *Counter) Hour(name string, until int64) service.Hour {
+	return c.Hours([]string{name}, until)[name]
+}
+
+// Hours is like Hour for several services.
+func (c *Counter) Hours(names []string, until int64) map[string]service.Hour {
 	c.updateMeters()
+	all := map[string]service.Hour{}
+	for _, name := range names {
+		all[name] = c.metered(name, until)
+	}
+	return all
+}
+
+func (c *Counter) metered(name string, until int64) service.Hour {
 	state := c.state()
 	last, budget := until/minuteMillis, c.budgets(state).Of(name).Name
 	first := last - service.HourMinutes + 1

@@ -14,13 +14,14 @@ import (
 
 const (
 	// refusalMemory keeps the failure of a nightly job visible on the next day.
-	refusalMemory      = 24 * time.Hour
-	maxRefusedAccounts = 10
+	refusalMemory = 24 * time.Hour
+	// maxNamed bounds the accounts and the calls in one refusal.
+	maxNamed = 10
 )
 
 // refusals sums up a service's refusals by reason. It leaves out unauthenticated clients, and the calls that a rule
-// has admitted since.
-func (r Report) refusals(name string, policies Policies) (all []service.Refusal) {
+// has admitted since. Rows count by the day, so the field Recent is only an upper bound until SetRate lowers it.
+func (r Report) refusals(name string, policies Policies) (all []reason.Refusal) {
 	var rows []*fsm.CallRow
 	for row := range r.State.Callers(name) {
 		if _, k := row.Key(); k.Rule == "" && row.Last() > r.Now.Add(-refusalMemory).UnixMilli() {
@@ -39,32 +40,36 @@ func (r Report) refusals(name string, policies Policies) (all []service.Refusal)
 		if caller == "" || needsRule && !policies(name).LacksRuleFor(service.Calls{Account: caller, Method: k.Method, Path: k.Path}) {
 			continue
 		}
-		latest := service.Refusal{
-			Service: name, Reason: cmp.Or(k.Reason, reason.NoRule), Accounts: []string{caller}, Unproven: k.Account == "",
-			Method: k.Method, Path: k.Path, LastSeen: row.Last(),
+		why, unproven := cmp.Or(k.Reason, reason.NoRule), k.Account == ""
+		i := slices.IndexFunc(all, func(other reason.Refusal) bool { return other.Reason == why && other.Unproven == unproven })
+		if i < 0 {
+			i, all = len(all), append(all, reason.Refusal{Service: name, Reason: why, Unproven: unproven, LastSeen: row.Last()})
 		}
-		i := slices.IndexFunc(all, func(other service.Refusal) bool {
-			return other.Reason == latest.Reason && other.Unproven == latest.Unproven
-		})
-		switch {
-		case i < 0:
-			// A rule for the path / would admit every path, and a rule for a down-scoped token would undo its limits.
-			if needsRule && k.Method != "" && len(k.Path) > 1 && k.Token == "" {
-				latest.NewRule = service.NewRuleName(caller, policies(name).Allow)
-			}
-			all = append(all, latest)
-		case len(all[i].Accounts) < maxRefusedAccounts && all[i].LastSeen-row.Last() < service.RecentTime.Milliseconds() && !slices.Contains(all[i].Accounts, caller):
-			all[i].Accounts = append(all[i].Accounts, caller)
+		if refusal := &all[i]; refusal.LastSeen-row.Last() < reason.RecentTime.Milliseconds() {
+			var days [2]int64
+			row.AddTo(days[:], r.Now.UnixMilli())
+			refusal.Recent += sum(days[:])
+			refusal.Accounts = withName(refusal.Accounts, caller)
+			refusal.Calls = withName(refusal.Calls, strings.TrimSpace(k.Method+" "+k.Path))
 		}
 	}
 	return all
 }
 
-// Rate returns service.Refusal.Recent for one reason.
-func Rate(hour service.Hour, refusedFor string) *int64 {
-	i := slices.IndexFunc(hour.Series, func(s service.Minutes) bool { return s.Reason == refusedFor })
-	if i < 0 || hour.MissingNodes != nil || hour.Crowded {
-		return nil
+func withName(names []string, name string) []string {
+	if name == "" || len(names) == maxNamed || slices.Contains(names, name) {
+		return names
 	}
-	return new(sum(hour.Series[i].Calls[service.HourMinutes-service.RateMinutes:]))
+	return append(names, name)
+}
+
+// SetRate completes a refusal with the counts of its service.
+func SetRate(r *reason.Refusal, hour service.Hour) {
+	var counted int64
+	if i := slices.IndexFunc(hour.Series, func(s service.Minutes) bool { return s.Reason == r.Reason }); i >= 0 {
+		counted = sum(hour.Series[i].Calls[service.HourMinutes-reason.RateMinutes:])
+	}
+	restarted := hour.Until-hour.Since < reason.RateMinutes*minuteMillis
+	r.Partial = hour.MissingNodes != nil || counted < r.Recent && (hour.Crowded || restarted)
+	r.Recent = min(r.Recent, counted)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/reason"
 	"jeton/security/service"
 )
 
@@ -113,7 +114,7 @@ func (r Report) callsBy(account string) []service.Calls {
 
 // Summary counts the last week's calls of the visible services.
 func (r Report) Summary(visible func(name string) bool, policies Policies) service.Summary {
-	all := service.Summary{Coverage: r.coverage(max(r.firstCounted(), daysBack(r.Now, week))), Services: []service.Traffic{}, Refusals: []service.Refusal{}}
+	all := service.Summary{Coverage: r.coverage(max(r.firstCounted(), daysBack(r.Now, week))), Services: []service.Traffic{}, Refusals: []reason.Refusal{}}
 	for record := range r.State.Records(fsm.ServiceKind) {
 		if !visible(record.Name) {
 			continue

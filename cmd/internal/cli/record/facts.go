@@ -1,24 +1,28 @@
 package record
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
 	"sync"
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/finding"
-	"jeton/internal/fleet"
-	"jeton/internal/remedy"
 	"jeton/internal/resource"
 	"jeton/internal/rolemapping"
 	"jeton/security/service"
 	"jeton/security/trust"
 )
 
+const guardsPath = "/_jeton/guards"
+
 // ReadFacts adds the records that findings depend on, and the activity of the services.
 func ReadFacts(ctx context.Context, c *cli.Client, facts *finding.Facts) {
 	if facts.Cluster.Leaderless() {
-		noteFailure(facts, finding.OfGuards, readGuards(ctx, c, &facts.Guards))
+		noteFailure(facts, finding.OfServices, get(ctx, c, guardsPath, &facts.Guards))
 		return
 	}
 	noteFailure(facts, finding.OfServices, each(ctx, c, resource.Services, jetonclient.Filter{}, func(s shown[service.Service]) error {
@@ -44,7 +48,9 @@ func ReadFacts(ctx context.Context, c *cli.Client, facts *finding.Facts) {
 }
 
 func noteFailure(facts *finding.Facts, part finding.Part, err error) {
-	if err := unlessUnavailable(err); err != nil {
+	if cli.IsStatus(err, http.StatusForbidden) {
+		facts.Forbidden = append(facts.Forbidden, part)
+	} else if unlessUnavailable(err) != nil {
 		facts.Failed(part, err.Error())
 	}
 }
@@ -55,62 +61,33 @@ func readActivity(ctx context.Context, c *cli.Client, facts *finding.Facts) {
 	var asking sync.WaitGroup
 	var callsErr, guardsErr, fleetErr error
 	if facts.Services != nil {
-		asking.Go(func() { callsErr = readCalls(ctx, c, &facts.Calls) })
+		asking.Go(func() { callsErr = get(ctx, c, "/_jeton/calls", &facts.Calls) })
 	}
-	asking.Go(func() { guardsErr = readGuards(ctx, c, &facts.Guards) })
-	asking.Go(func() { fleetErr = readFleet(ctx, c, &facts.Fleet) })
+	asking.Go(func() { guardsErr = get(ctx, c, guardsPath, &facts.Guards) })
+	asking.Go(func() { fleetErr = get(ctx, c, "/_jeton/fleet", &facts.Fleet) })
 	asking.Wait()
 	noteFailure(facts, finding.OfServices, callsErr)
-	noteFailure(facts, finding.OfGuards, guardsErr)
-	noteFailure(facts, finding.OfGuards, fleetErr)
+	noteFailure(facts, finding.OfServices, guardsErr)
+	noteFailure(facts, finding.OfServices, fleetErr)
 }
 
-func readCalls(ctx context.Context, c *cli.Client, into *service.Summary) error {
-	summary, err := c.API.CallSummary(ctx)
-	into.Coverage = coverageOf(summary.Coverage)
-	for _, t := range summary.Services {
-		into.Services = append(into.Services, service.Traffic{Service: t.Service, Mode: t.Mode, Refused: t.Refused, LastSeen: cli.UnixMilli(t.LastSeen)})
-	}
-	if summary.Refusals != nil {
-		into.Refusals = []service.Refusal{}
-	}
-	for _, r := range summary.Refusals {
-		into.Refusals = append(into.Refusals, service.Refusal(r))
-	}
-	return c.Explained(err)
-}
-
-// readGuards leaves the list nil if the node does not report guards.
-func readGuards(ctx context.Context, c *cli.Client, into *service.Guards) error {
-	all, err := c.API.Guards(ctx)
+// get decodes a response into the type that the node has encoded. It leaves the value zero after an error.
+func get[T any](ctx context.Context, c *cli.Client, path string, into *T) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, path, http.NoBody)
 	if err != nil {
-		return c.Explained(err)
+		return err
 	}
-	*into = service.Guards{Complete: all.Complete, MissingNodes: all.MissingNodes, Guards: []service.Guard{}}
-	for _, g := range all.Guards {
-		into.Guards = append(into.Guards, service.Guard{
-			Service: g.Service, Name: g.Name, Node: g.Node, Address: g.Address, Since: cli.UnixMilli(g.Since),
-			HasLease: g.HasLease, SuspendedUntil: cli.UnixMilli(g.SuspendedUntil), CachedCredentials: g.CachedCredentials,
-		})
+	resp, err := c.API.Do(req)
+	if err != nil {
+		return cmp.Or(context.Cause(ctx), c.Explained(err))
 	}
-	for _, o := range all.Outages {
-		into.Outages = append(into.Outages, service.Outage{
-			Service: o.Service, Length: o.Length.Milliseconds(), NodeUntil: cli.UnixMilli(o.NodeUntil), GuardUntil: cli.UnixMilli(o.GuardUntil), NoEffect: o.NoEffect,
-		})
+	defer resp.Body.Close()
+	var value T
+	if json.NewDecoder(resp.Body).Decode(&value) != nil {
+		return cmp.Or(context.Cause(ctx), fmt.Errorf("the response of %s %w", c.Where(nil), cli.ErrNotExpected))
 	}
+	*into = value
 	return nil
-}
-
-func readFleet(ctx context.Context, c *cli.Client, into *fleet.List) error {
-	list, err := c.API.Fleet(ctx)
-	into.MissingNodes, into.Warned = list.MissingNodes, list.Warned
-	for _, i := range list.Instances {
-		into.Instances = append(into.Instances, fleet.Instance(i))
-	}
-	for _, f := range list.Findings {
-		into.Findings = append(into.Findings, fleet.Finding{Title: f.Title, Service: f.Service, Text: f.Text, Remedy: remedy.Command(f.Remedy), Note: f.Note})
-	}
-	return c.Explained(err)
 }
 
 func readTrusts(ctx context.Context, c *cli.Client, facts *finding.Facts) error {

@@ -132,29 +132,8 @@ func serviceListCommand(g *group) *cobra.Command {
 	}
 	header := []string{"NAME", "MODE", "RULES", "URL", "UPSTREAM", "DESCRIPTION", "STATE"}
 	var cmd *cobra.Command
-	cmd = listCommand(g, header, row, func(ctx context.Context, c *cli.Client, selected cli.Selection, add func(assessedService) error) error {
-		var all []shown[service.Service]
-		err := each(ctx, c, g.kind, jetonclient.Filter{}, func(s shown[service.Service]) error {
-			if selected.Has(s.Name) {
-				all = append(all, s)
-			}
-			return nil
-		})
-		if err != nil || all == nil {
-			return err
-		}
-		report := c.Assess(g.serviceFacts(ctx, c, all...))
-		if cmd.Flag("output").Value.String() != "json" { // programs may rely on the order of the names
-			slices.SortStableFunc(all, func(a, b shown[service.Service]) int {
-				return report.Services[a.Name].Severity.Compare(report.Services[b.Name].Severity)
-			})
-		}
-		for _, s := range all {
-			if err := add(assessedService{s, serviceStatus{Verdict: report.Services[s.Name]}}); err != nil {
-				return err
-			}
-		}
-		return nil
+	cmd = listCommand(g, header, row, func(ctx context.Context, c *cli.Client, _ cli.Selection, add func(assessedService) error) error {
+		return g.listServices(ctx, c, cmd.Flag("output").Value.String() != "json", add)
 	})
 	return cmd
 }

@@ -2,12 +2,16 @@ package record
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
+	"time"
 
+	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/finding"
 	"jeton/security/service"
@@ -26,12 +30,38 @@ type serviceStatus struct {
 	Guards   []service.Guard `json:"guards,omitempty"` // nil if the node does not report guards
 }
 
-// serviceFacts reads what the states of some services depend on. It warns about what it cannot read.
-func (g *group) serviceFacts(ctx context.Context, c *cli.Client, services ...shown[service.Service]) finding.Facts {
-	var facts finding.Facts
-	for _, s := range services {
-		facts.Services = append(facts.Services, finding.ServiceOf(s.Name, s.value))
+// activityTimeout is more than a node waits for a frozen node. After it, the states are unknown.
+const activityTimeout = 5 * time.Second
+
+// listServices streams the services in the order of their names, on which programs may rely. With urgentFirst, it
+// holds back the services that have no critical finding.
+func (g *group) listServices(ctx context.Context, c *cli.Client, urgentFirst bool, add func(assessedService) error) error {
+	var report finding.Report
+	later := map[finding.Severity][]assessedService{}
+	err := each(ctx, c, g.kind, jetonclient.Filter{}, func(s shown[service.Service]) error {
+		if report.Judge == nil {
+			report = c.Assess(g.serviceFacts(ctx, c, s))
+		}
+		verdict := report.Judge(finding.ServiceOf(s.Name, s.value))
+		row := assessedService{s, serviceStatus{Verdict: verdict}}
+		if !urgentFirst || verdict.Severity == finding.Critical {
+			return add(row)
+		}
+		row.JSON = nil
+		later[verdict.Severity] = append(later[verdict.Severity], row)
+		return nil
+	})
+	for _, row := range slices.Concat(later[finding.Warning], later[""]) {
+		err = cmp.Or(err, add(row))
 	}
+	return err
+}
+
+// serviceFacts returns the facts of one service, with the activity of all services. It warns about what it cannot read.
+func (g *group) serviceFacts(ctx context.Context, c *cli.Client, s shown[service.Service]) finding.Facts {
+	ctx, cancel := context.WithTimeoutCause(ctx, activityTimeout, fmt.Errorf("no response arrived within %s; see 'jeton status'", activityTimeout))
+	defer cancel()
+	facts := finding.Facts{Services: []finding.Service{finding.ServiceOf(s.Name, s.value)}}
 	readActivity(ctx, c, &facts)
 	for _, f := range c.Assess(finding.Facts{Unread: facts.Unread}).Findings {
 		g.p.Notef("warning: %s", cli.Visible(f.Sentence()))

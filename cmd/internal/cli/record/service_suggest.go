@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/apply"
 	"jeton/cmd/internal/cli"
+	"jeton/internal/finding"
 	"jeton/internal/person"
 	"jeton/internal/reason"
 	"jeton/internal/resource"
@@ -140,10 +140,4 @@ func admittingRule(policy *service.Policy, c service.Calls) (name string, admitt
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
 // someOf lists the first of the names, each once.
-func someOf(names []string) string {
-	const shown = 20
-	if names = sortedSet(names); len(names) > shown {
-		names = append(names[:shown], fmt.Sprintf("and %d more", len(names)-shown))
-	}
-	return cli.Visible(strings.Join(names, ", "))
-}
+func someOf(names []string) string { return cli.Visible(finding.SomeOf(names)) }

@@ -99,7 +99,9 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 	s.compareFiles(ctx, c, &facts)
 	record.ReadFacts(ctx, c, &facts)
 	if !facts.Cluster.Leaderless() {
-		if facts.Tokens, err = tokenStatus(ctx, c, &s, limit); err != nil {
+		if facts.Tokens, err = tokenStatus(ctx, c, &s, limit); cli.IsStatus(err, http.StatusForbidden) {
+			facts.Forbidden = append(facts.Forbidden, finding.OfTokens)
+		} else if err != nil {
 			facts.Failed(finding.OfTokens, err.Error())
 		}
 	}
@@ -130,7 +132,7 @@ func tokenStatus(ctx context.Context, c *cli.Client, s *clusterStatus, limit int
 		if t.ExpiredInUse {
 			found.ExpiredInUse.Add(t.Facts())
 		}
-		if t.Imported {
+		if t.Imported && t.PreviousUntil == 0 { // a second rotation would revoke the key at once
 			found.Imported++
 		}
 		if !t.Expired && time.Since(t.LastTouched()) >= finding.UnusedFor {
@@ -152,8 +154,12 @@ func tokenStatus(ctx context.Context, c *cli.Client, s *clusterStatus, limit int
 }
 
 func (s clusterStatus) write(w io.Writer) error {
-	fmt.Fprintf(w, "cluster %s is %s, and its leader is %s\n", cli.Visible(s.ClusterName), cli.Visible(s.Status), cli.Visible(cmp.Or(s.Leader, "unknown")))
-	if tally := s.Findings.Tally(); tally != "" {
+	subject, tally := "cluster "+cli.Visible(s.ClusterName), s.Findings.Tally()
+	if s.Status == "green" && len(s.Findings.Of(finding.Critical)) > 0 {
+		subject, tally = subject+" has "+tally+"; the health of its nodes", ""
+	}
+	fmt.Fprintf(w, "%s is %s, and its leader is %s\n", subject, cli.Visible(s.Status), cli.Visible(cmp.Or(s.Leader, "unknown")))
+	if tally != "" {
 		fmt.Fprintf(w, "it has %s\n", tally)
 	}
 	fmt.Fprintln(w)

@@ -12,10 +12,10 @@ import (
 type OldValues struct{ finding.Tokens }
 
 func (o *OldValues) Add(t TokenInfo) {
-	if t.SecondHolder.At != 0 {
+	if t.SecondHolder.At != 0 && !t.Expired {
 		o.TwoHolders.Add(t.Facts())
 	}
-	if t.PreviousInUse {
+	if t.PreviousInUse && t.SecondHolder.At == 0 { // a second holder may be an attacker, who must not get the new secret
 		o.PreviousInUse.Add(t.Facts())
 	}
 }

@@ -58,7 +58,7 @@ func TestEveryNodeWarnsOfOneNodesNearlyFullDisk(t *testing.T) {
 		w, setDisk := startWithDisk(t, 3)
 		setDisk(system.Disk{Bytes: 100 * gib, FreeBytes: gib})
 		for _, n := range w.Nodes {
-			w.prints(n, "status", "is green", "warning: the nodes need attention the disk of path.data at node0 is nearly full: 1gb of 100gb is free", "free up space or enlarge the disk until 10gb is free")
+			w.prints(n, "status", "is green", "warning: the disk of path.data at node0 is nearly full the disk of path.data at node0 is nearly full: 1gb of 100gb is free", "free up space or enlarge the disk until 10gb is free")
 		}
 		w.says("the console", func() string { return w.overview(w.Nodes[1]) }, "The disk of path.data at node0 is nearly full")
 		w.measures(w.Nodes[0], "jeton_disk_low", 1, 1)

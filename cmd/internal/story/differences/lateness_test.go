@@ -27,7 +27,7 @@ func TestEveryNodeWarnsOfALateNodeUntilItHasCaughtUp(t *testing.T) {
 
 		round.Store(int64(200 * time.Millisecond))
 		for _, n := range w.Nodes {
-			w.prints(n, "status", "is green", "warning: node0 needs attention node0 has been late for", "recently by up to 200ms")
+			w.prints(n, "status", "is green", "warning: node0 has been late for", "recently by up to 200ms")
 		}
 		w.measures(w.Nodes[0], "jeton_lateness_seconds", 0.2, 0.2)
 		w.measures(w.Nodes[0], "jeton_stalled_seconds_total", 4, math.MaxFloat64)

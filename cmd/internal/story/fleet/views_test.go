@@ -20,10 +20,10 @@ import (
 	"time"
 
 	"jeton/internal/finding"
+	"jeton/internal/reason"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
-	"jeton/security/service"
 )
 
 const orders = "shop/orders"
@@ -47,6 +47,18 @@ var brokenEstates = []struct {
 		advice: "start it", repair: (*estate).startGuard,
 	},
 	{
+		name: "the only guard is dead, and has an outage time",
+		damage: func(e *estate) {
+			e.enter("service update shop/orders --outage 1h")
+			time.Sleep(lostAfter)
+			e.entrance.kill()
+			time.Sleep(absentAfter)
+			e.wantIn(e.finding("has no guard"), "even if you have started a new one")
+		},
+		severity: finding.Critical, title: "shop/orders has no guard", state: finding.NoGuard,
+		advice: "start it", repair: func(e *estate) { e.startGuard(); e.forgetGuard() },
+	},
+	{
 		name:     "nothing enforces the rules",
 		damage:   func(e *estate) { e.entrance.Stop() },
 		severity: finding.Warning, title: "shop/orders has seen no request", state: finding.Unasked,
@@ -56,6 +68,7 @@ var brokenEstates = []struct {
 		name:     "the service is observed",
 		damage:   typing("service update shop/orders --observe"),
 		severity: finding.Warning, title: "shop/orders is only observed", state: finding.Observed,
+		advice: "enforce them",
 	},
 	{
 		name:     "all paths are public",
@@ -70,6 +83,7 @@ var brokenEstates = []struct {
 			e.call("/orders/7", 403)
 		},
 		severity: finding.Warning, title: "shop/orders refuses calls: no_rule", state: finding.Refusing,
+		advice: "jeton service callers shop/orders", repair: typing("service update shop/orders --rule 'web: accounts=shop/web paths=/orders/7'"), fades: true,
 	},
 	{
 		name: "a caller's token was revoked",
@@ -89,7 +103,8 @@ var brokenEstates = []struct {
 			time.Sleep(time.Minute)
 			e.call("/", 401)
 		},
-		severity: finding.Critical, title: "shop/web/short has expired", state: finding.Refusing, fades: true,
+		severity: finding.Critical, title: "shop/web/short has expired", state: finding.Refusing,
+		advice: "a new secret", fades: true,
 	},
 	{
 		name:     "a token expires soon",
@@ -105,6 +120,7 @@ var brokenEstates = []struct {
 			time.Sleep(absentAfter)
 		},
 		severity: finding.Critical, title: "a lost guard may admit revoked callers", state: finding.Degraded,
+		advice: "reconnect it", repair: (*estate).forgetGuard,
 	},
 	{
 		name: "a role mapping matches everybody",
@@ -131,7 +147,8 @@ func TestEveryViewShowsTheSameFindingsAndTheirRemediesWork(t *testing.T) {
 				e.wantWell()
 				broken.damage(e)
 				f := e.wantFirst(broken.severity, broken.title, broken.state)
-				e.wantIn(f.Remedy, broken.advice)
+				e.wantIn(f.Remedy, broken.advice, f.Command)
+				e.compareLimitedViews()
 				if f.Command != "" {
 					e.enter(strings.TrimPrefix(f.Command, "jeton "))
 				}
@@ -143,7 +160,7 @@ func TestEveryViewShowsTheSameFindingsAndTheirRemediesWork(t *testing.T) {
 				time.Sleep(absentAfter)
 				e.call("/orders/7", 200)
 				if broken.fades {
-					time.Sleep(service.RecentTime)
+					time.Sleep(reason.RecentTime)
 				}
 				e.wantWell()
 			})
@@ -157,24 +174,94 @@ func TestAStandingRefusalFadesAndHidesNoNewRefusal(t *testing.T) {
 		e := newEstate(s)
 		e.enter("service update shop/orders --rule 'web: accounts=shop/web paths=/orders'")
 		e.call("/admin", 403)
-		e.wantIn(e.wantFirst(finding.Warning, noRule, finding.Refusing).Cause, "shop/web", "(1 for this reason in the last 5 minutes", "GET /admin", "s ago")
+		e.wantIn(e.wantFirst(finding.Warning, noRule, finding.Refusing).Cause, "shop/web", "1 for this reason in the last 5 minutes", "GET /admin/…", "s ago")
 
-		time.Sleep(service.RecentTime)
+		time.Sleep(reason.RecentTime)
 		e.wantWell()
 		e.wantIn(e.jeton("status"), "note: service shop/orders refused calls of shop/web")
+		if strings.Contains(e.page("services?show=refusing"), orders+" ") {
+			e.Error("the console still lists the service as refusing")
+		}
 
 		for range 30 {
 			e.call("/invoices", 403)
 		}
 		e.wantIn(e.wantFirst(finding.Critical, noRule, finding.Refusing).Cause, "(30 for this reason", "GET /invoices")
+		e.call("/admin", 403)
+		e.wantIn(e.wantFirst(finding.Critical, noRule, finding.Refusing).Cause, "GET /admin/…, GET /invoices/…")
+		e.enter("service update shop/orders --rule 'invoices: accounts=shop/web paths=/invoices'")
+		e.wantFirst(finding.Warning, noRule, finding.Refusing)
 		if other := e.as("billing").jeton("status", "-o", "json"); strings.Contains(other, "shop/") {
 			e.Errorf("a different team sees:\n%s", other)
 		}
 
-		time.Sleep(service.RateMinutes * time.Minute)
+		time.Sleep(reason.RateMinutes * time.Minute)
+		if line := e.finding("GET /admin"); line == "" || strings.Contains(line, "for this reason") {
+			e.Errorf("without a refusal in five minutes, the finding is %q", line)
+		}
 		e.enter("account disable shop/web")
 		e.call("/orders", 401)
 		e.wantFirst(finding.Warning, "shop/orders refuses calls: account_disabled", finding.Refusing)
+	})
+}
+
+func TestManyRefusalsStayCriticalWhileANodeIsDown(t *testing.T) {
+	tell(t, 3, func(s *site) {
+		e := newEstate(s)
+		e.enter("service update shop/orders --remove-rule web")
+		e.cluster.Nodes[2].Stop()
+		time.Sleep(10 * time.Minute)
+		for range 30 {
+			e.call("/orders", 403)
+		}
+		e.wantIn(fmt.Sprint(e.compareViews().Findings.Of(finding.Critical)), "at least 30 for this reason")
+	})
+}
+
+func TestEarlierCallsDoNotKeepAServiceEnforced(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(*estate){
+		"its guard has stopped":   func(e *estate) { e.entrance.Stop() },
+		"its guard was forgotten": func(e *estate) { e.entrance.kill(); time.Sleep(absentAfter); e.forgetGuard() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			tell(t, 1, func(s *site) {
+				e := newEstate(s)
+				e.call("/", 200)
+				e.wantWell()
+				end(e)
+				if state := e.compareViews().Services[orders].State; state != "called" {
+					e.Errorf("the service is %s", state)
+				}
+				e.wantQuiet() // a service behind a gateway looks the same
+			})
+		})
+	}
+}
+
+func TestADeadGuardIsNotSaidToAskTheNodes(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		e := newEstate(s)
+		e.entrance.kill()
+		for range absentAfter / time.Second {
+			time.Sleep(time.Second)
+			if line := e.finding("ask a node"); line != "" && e.fleet(orders).Instances[0].State == "lost" {
+				e.Fatal(line)
+			}
+		}
+	})
+}
+
+func TestARotatedImportedKeyNeedsNoSecondRotation(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		e, keys := newEstate(s), s.caFile+".csv"
+		e.replace(keys, "account,name,value\nshop/web,old,q7Zr2mXv9LpT4wKc8NbY3hJd6FsG1aEu\n")
+		e.jeton("token", "import", keys)
+		e.wantIn(fmt.Sprint(e.compareViews().Findings), "imported key")
+		e.enter("token rotate shop/web/old --grace 30d")
+		if found := fmt.Sprint(e.compareViews().Findings); strings.Contains(found, "imported key") {
+			e.Error(found)
+		}
 	})
 }
 
@@ -195,12 +282,15 @@ func newEstate(s *site) *estate {
 	s.service("billing/ledger")
 	s.guard("billing/ledger")
 	s.service(orders)
+	s.jeton("user", "create", "watcher", "--role", "monitor", "--new-password-file", s.caFile+".password")
 	e.startGuard()
 	e.enter("token create shop/web/app")
 	return e
 }
 
 func (e *estate) startGuard() { e.entrance = e.guard(orders) }
+
+func (e *estate) forgetGuard() { e.jeton(e.remedy("fleet forget")...) }
 
 func (e *estate) putMapping(field string) {
 	story.Must(e.T, e.cluster.Leader(), http.MethodPut, "/_security/role_mapping/staff", `{"enabled":true,"roles":["shop"],"rules":{"field":`+field+`}}`)
@@ -244,7 +334,7 @@ func (e *estate) read(resp *http.Response, err error) (status int, body string) 
 func (e *estate) page(name string) string {
 	e.Helper()
 	console := e.cluster.Nodes[0].URL() + "/_console/"
-	e.read(e.browser.PostForm(console+"sign-in", url.Values{"username": {"elastic"}, "password": {nodetest.Password}}))
+	e.read(e.browser.PostForm(console+"sign-in", url.Values{"username": {e.user}, "password": {nodetest.Password}}))
 	_, body := e.read(e.browser.Get(console + name))
 	return html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(body, " "))
 }
@@ -265,19 +355,40 @@ func (e *estate) wantFirst(severity finding.Severity, title string, state findin
 	return r.Findings[0]
 }
 
-// compareViews returns the report of status -o json, after checking that every other view shows it.
-func (e *estate) compareViews() (r finding.Report) {
+// compareLimitedViews compares the overviews of a team, and of a user who sees only the nodes.
+func (e *estate) compareLimitedViews() {
 	e.Helper()
-	time.Sleep(lostAfter) // guards report their calls every few seconds
+	defer func() { e.user = "elastic" }()
+	for user, hidden := range map[string]string{"shop": "other teams", "billing": "other teams", "watcher": "services"} {
+		e.user = user
+		e.wantInOrder(fmt.Sprint(e.compareOverviews("the nodes of cluster").Findings.Of(finding.Notice)), "you may not see", hidden)
+	}
+}
+
+// compareOverviews returns the report of status -o json, after checking that status and the overview show it.
+func (e *estate) compareOverviews(wellHeadline string) (r finding.Report) {
+	e.Helper()
 	if err := json.Unmarshal([]byte(e.jeton("status", "-o", "json")), &r); err != nil {
 		e.Fatal(err)
 	}
 	if !slices.IsSortedFunc(r.Findings, func(a, b finding.Finding) int { return a.Severity.Compare(b.Severity) }) || len(e.attention()) != len(r.Findings.Urgent()) {
 		e.Fatalf("the findings are out of order, or differ from attention: %+v", r)
 	}
+	status := e.jeton("status")
+	if first, _, _ := strings.Cut(status, "\n"); strings.Contains(first, "green") && len(r.Findings.Of(finding.Critical)) > 0 {
+		e.wantInOrder(first, "critical", "green")
+	}
+	e.wantFindings(status, r.Findings.Tally(), r.Findings)
+	e.wantFindings(e.page(""), cmp.Or(r.Findings.Tally(), wellHeadline), r.Findings)
+	return r
+}
+
+// compareViews is compareOverviews for every view.
+func (e *estate) compareViews() finding.Report {
+	e.Helper()
+	time.Sleep(lostAfter) // guards report their calls every few seconds
+	r := e.compareOverviews("is well")
 	verdict, own := r.Services[orders], r.Findings.About(orders)
-	e.wantFindings(e.jeton("status"), r.Findings.Tally(), r.Findings)
-	e.wantFindings(e.page(""), cmp.Or(r.Findings.Tally(), "is well"), r.Findings)
 	e.wantFindings(e.jeton("service", "show", orders), string(verdict.State), own)
 	e.wantFindings(e.page("service?service="+orders), orders+" "+verdict.State.Phrase(), own)
 
@@ -300,13 +411,16 @@ func (e *estate) wantFindings(view, headline string, list finding.List) {
 		if f.Severity != finding.Notice {
 			parts = append(parts, string(f.Severity), f.Title)
 		}
-		parts = append(parts, f.Cause, f.Remedy, f.Command, f.Dismissal)
+		parts = append(parts, f.Cause, f.Remedy, f.Dismissal)
 	}
-	e.wantInOrder(view, parts...)
-	if len(list.Urgent()) == 0 && strings.Contains(normalized(view), "needs attention") {
-		e.Fatalf("only this view needs attention:\n%s", view)
+	e.wantInOrder(view, slices.Compact(parts)...) // a title can be the whole cause
+	if shown := len(severities.FindAllString(view, -1)); shown != len(list) {
+		e.Fatalf("this view has %d findings, want %d:\n%s", shown, len(list), view)
 	}
 }
+
+// severities matches the beginning of a finding, in a command's output or on a page.
+var severities = regexp.MustCompile(`(?m)^(  critical|  warning|note): | (Critical|Warning|Notice) `)
 
 func (e *estate) wantInOrder(view string, parts ...string) {
 	e.Helper()

@@ -1,4 +1,4 @@
-package service
+package reason
 
 import "time"
 
@@ -17,13 +17,11 @@ type Refusal struct {
 	Accounts []string `json:"accounts"`
 	// Unproven is set if the credentials only claim to belong to Accounts, as a deleted token does.
 	Unproven bool `json:"unproven,omitempty"`
-	// Method, Path and LastSeen describe the latest call. LastSeen is in Unix milliseconds.
-	Method   string `json:"method,omitempty"`
-	Path     string `json:"path,omitempty"`
-	LastSeen int64  `json:"last_seen"`
-	// NewRule is an unused name for a rule, if a rule with Method and Path would admit the latest call.
-	NewRule string `json:"new_rule,omitempty"`
-	// Recent counts the service's refusals for this reason in the last five minutes, whoever the caller was. It is
-	// nil if they were not counted.
-	Recent *int64 `json:"recent,omitempty"`
+	// Calls has up to ten of their calls, in the same order. Each is a method and the first segment of a path.
+	Calls    []string `json:"calls,omitempty"`
+	LastSeen int64    `json:"last_seen"` // Unix milliseconds
+	// Recent counts the refusals in the last RateMinutes. It can include other callers' refusals for the same reason.
+	Recent int64 `json:"recent"`
+	// Partial is set if Recent may be too low, as when a node is down.
+	Partial bool `json:"partial,omitempty"`
 }

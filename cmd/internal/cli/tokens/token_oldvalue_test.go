@@ -1,0 +1,22 @@
+package tokens
+
+import (
+	"testing"
+
+	"jeton/internal/finding"
+)
+
+func TestExpiredTokensDoNotHideAStolenToken(t *testing.T) {
+	var found OldValues
+	var stolen TokenInfo
+	stolen.SecondHolder.At, stolen.PreviousInUse = 1, true
+	expired := stolen
+	expired.Expired = true
+	for range finding.SampleSize {
+		found.Add(expired)
+	}
+	found.Add(stolen)
+	if found.TwoHolders.Total != 1 || found.PreviousInUse.Total != 0 {
+		t.Errorf("%d tokens have two holders, and %d an unfinished rotation; want 1 and 0", found.TwoHolders.Total, found.PreviousInUse.Total)
+	}
+}
