@@ -117,7 +117,7 @@ func TestALiveServiceIsObservedAndThenProtected(t *testing.T) {
 		}
 
 		w.calls("billing/audit", "GET /invoices/7", http.StatusForbidden)
-		w.prints(w.do("status"), exitOK, "service shop/orders refuses calls of billing/audit", "accounts=billing/audit methods=GET paths=/invoices")
+		w.prints(w.do("status"), exitOK, "service shop/orders refuses calls of billing/audit", "GET /invoices/…")
 		w.prints(w.do("service explain shop/orders --account billing/report --path /invoices/7"), exitOK, "allowed The rule [reports] admits")
 		w.prints(w.do("service explain shop/orders --account billing/report --method post --path /invoices"), exitFailed, "only the methods [GET]")
 		w.prints(w.do("service explain shop/orders --path /healthz -o json"), exitOK, `"outcome": "public"`)

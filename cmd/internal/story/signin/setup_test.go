@@ -107,7 +107,7 @@ func (c company) anotherAccount(t *testing.T) {
 func (c company) issuerWithAPath(t *testing.T) {
 	const warning = "oauth.issuer has the path /auth"
 	c.admin(t).start(t, "settings", "set", "oauth.issuer="+public+"/auth").ends(t, 0, "warning: "+warning)
-	if out := c.admin(t).start(t, "status").ends(t, 0); strings.Count(out, warning) != 1 {
+	if out := c.admin(t).start(t, "status").ends(t, 0); strings.Count(out, "warning: "+warning) != 1 {
 		t.Errorf("want one warning in %s", out)
 	}
 	b := c.browser(t)
