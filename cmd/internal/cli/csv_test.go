@@ -18,6 +18,8 @@ func TestTextStaysTextInASpreadsheet(t *testing.T) {
 		"a;\u00a0@b":                "a;'\u00a0@b",
 		"\u200d=1":                  "?=1",
 		"ann\u200d":                 "ann?",
+		"é\u200c":                   "é?",
+		"क\u200c\u200c":             "क\u200c?",
 		"a\u202e\u2028\u009b\u3164": "a????",
 	} {
 		if got := asText(value); got != want {
@@ -26,9 +28,9 @@ func TestTextStaysTextInASpreadsheet(t *testing.T) {
 	}
 }
 
-func TestSpacesAndRareCharactersAreWrittenUnchanged(t *testing.T) {
+func TestNamesOfAllLanguagesAreWrittenUnchanged(t *testing.T) {
 	for _, name := range []string{
-		"山田\u3000太郎", "Jean\u00a0Luc\u202f!", "葛\U000e0100城", "\ue000田", "\U000323b0",
+		"山田\u3000太郎", "Jean\u00a0Luc\u202f!", "علی\u200cرضا", "ශ්\u200dරී", "👩🏽\u200d💻", "葛\U000e0100城", "\ue000田", "\U000323b0",
 	} {
 		if asText(name) != name || Visible(name) != name {
 			t.Errorf("%+q is %+q in a CSV file and %+q in a table", name, asText(name), Visible(name))

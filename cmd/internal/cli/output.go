@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spf13/pflag"
 
@@ -128,12 +129,22 @@ func marshal(v any, prefix string) ([]byte, error) {
 
 // Visible replaces what could control a terminal, or hide in it, in text from elsewhere.
 func Visible(text string) string {
+	var previous rune
 	return strings.Map(func(r rune) rune {
-		if safetext.Hidden(r) {
-			return '?'
+		if safetext.Hidden(r) && !shapes(r, previous) {
+			r = '?'
 		}
+		previous = r
 		return r
 	}, text)
+}
+
+// shapes reports whether r is a joiner that can change the shape of the previous character, as in Persian,
+// Sinhala and emoji. After a Latin letter, a joiner would only make two names look alike.
+func shapes(r, previous rune) bool {
+	const joiners, firstArabic = "\u200c\u200d\u180e", '\u0600'
+	return strings.ContainsRune(joiners, r) && previous >= firstArabic &&
+		unicode.In(previous, unicode.Lo, unicode.M, unicode.So, unicode.Sk)
 }
 
 // UsedHour shows the whole hour of a last use. The API has its beginning, which may be before the
