@@ -70,12 +70,13 @@ func (c *console) audit(r *request) (view, error) {
 			}
 			data.Searched = append(data.Searched, name)
 		}
-		if n.Problem != "" {
+		if n.Problem != "" && !slices.Contains(data.Problems, n.Problem) {
 			data.Problems = append(data.Problems, n.Problem)
 		}
 	}
 	data.Off = !slices.ContainsFunc(found.Nodes, func(n security.AuditNode) bool { return n.Status != security.AuditOff })
-	data.Total, data.Notes, data.Routine = len(batches), found.Notes, q.SkipRoutine
+	data.Total, data.Routine = len(batches), q.SkipRoutine
+	data.Notes = slices.DeleteFunc(found.Notes, func(note string) bool { return slices.Contains(data.Problems, note) })
 	data.CutOff = found.More && data.Last() == data.Total
 	for _, batch := range batches[min(data.from(), data.Total):data.Last()] {
 		row := c.auditRow(r, batch[0])

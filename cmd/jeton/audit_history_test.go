@@ -31,6 +31,9 @@ func TestAReplacedNodeTakesItsAuditHistoryAlongAndTheCommandsSaySo(t *testing.T)
 				if note == nil || !strings.Contains(got.stdout, note[0]) {
 					t.Fatalf("the text and the JSON must say where the history begins: %s", got.stderr)
 				}
+				if strings.Count(got.stderr, "begins at") != 1 || strings.Contains(got.stderr, "may lack") {
+					t.Errorf("one sentence must speak for all nodes: %s", got.stderr)
+				}
 				at, _ := time.Parse(time.RFC3339, note[1])
 				if at.Sub(want).Abs() > 5*time.Second || strings.Contains(note[0], "removed") != lacks || strings.Contains(got.stdout, "shop/first") == lacks {
 					t.Errorf("want a history from %v: %+v", want, got)

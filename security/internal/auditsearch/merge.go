@@ -42,6 +42,9 @@ func Merge(state *fsm.State, q audit.Query, answers []peer.Answer) (merged audit
 	replaced := hadOtherNodes(state)
 	for i, found := range all {
 		nodes[i].noteGaps(found.Gaps, q.Since, replaced)
+		if nodes[i].Status == AuditPartial && nodes[i].Problem == "" {
+			nodes[i].Problem = History(state, merged.Gaps)
+		}
 	}
 	slices.SortFunc(nodes, func(a, b AuditNode) int { return strings.Compare(a.Name, b.Name) })
 	return merged, nodes
@@ -85,6 +88,10 @@ func (n *AuditNode) noteGaps(gaps []audit.Gap, since time.Time, replaced bool) {
 		if g.Cause != audit.Excluded {
 			n.CompleteSince = max(n.CompleteSince, g.Before.UnixMilli())
 			if !g.Before.After(since) || g.Cause == audit.NewNode && !replaced {
+				continue
+			}
+			if g.Cause == audit.NewNode { // History explains this once for all nodes
+				n.Status = AuditPartial
 				continue
 			}
 			// Rounded up, so that a search from that time on is complete.

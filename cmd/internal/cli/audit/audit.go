@@ -105,7 +105,7 @@ func printAudit(p *cli.Program, output *cli.Choice, result jetonclient.AuditResu
 		}
 	}
 	for _, n := range result.Nodes {
-		if n.Problem != "" {
+		if n.Problem != "" && !slices.Contains(result.Notes, n.Problem) {
 			p.Notef("warning: %s", n.Problem)
 		}
 	}
