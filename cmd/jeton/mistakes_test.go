@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -34,6 +36,8 @@ func TestAWrongCommandLineNamesTheMistake(t *testing.T) {
 			{create + "--rule 'web: ACCOUNTS=shop/web'", `"ACCOUNTS" is not a key`},
 			{"token revoke shop/web/a shop/web/b", "nothing was changed; run the command once for each"},
 			{"token revoke shop/web/a --output json shop/web/b", "run the command once for each"},
+			{"export shop -o shop.yml", "> FILE"},
+			{"gateway nginx shop/orders", "--services NAME"},
 			{"audit --since", "--since needs a value, as in --since TIME"},
 			{"audit -since 2h", "did you mean '--since TIME'?"},
 			{"audit --acount a", "did you mean '--account ACCOUNT'?"},
@@ -124,6 +128,10 @@ func TestARefusedChangeNamesTheMistake(t *testing.T) {
 		o.must("service", "create", "shop/orders", "--service-url", "https://orders.example")
 		file := func(content string) string { return "'" + savedAs(t, content) + "'" }
 		dir, export, password := "'"+t.TempDir()+"'", file(o.must("export")), file("a-new-password")
+		enrolled := t.TempDir()
+		if err := os.WriteFile(filepath.Join(enrolled, "token"), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
 		const create = "service create shop/a "
 		for _, mistake := range [][2]string{
 			{"token create shop/web --renewable", "--expires"},
@@ -133,6 +141,10 @@ func TestARefusedChangeNamesTheMistake(t *testing.T) {
 			{"token import nothing.csv", "check the path"},
 			{"settings set http.port=9201", "jeton.yml"},
 			{create + "--observe --mode enforce", "give only one of --mode and --observe"},
+			{"token revoke shop/web/*", "not a pattern"},
+			{"settings set service_token.max_lifetime=0", "settings set NAME="},
+			{"proxy shop/orders=8001 --token-file '" + enrolled + "'", "--identity"},
+			{"backup save - --passphrase-file correct-horse-battery", "put it into a file"},
 			{"settings set colour=red", "jeton settings list"},
 			{create + "--rule 'web: accounts=web methods=get'", "\n  the rule [web]: [methods]"},
 			{create + "--service-url https://bücher.example", "Punycode"},

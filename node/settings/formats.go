@@ -85,7 +85,7 @@ func pathsFormat(field *[]string) format {
 var hostName = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,251}[A-Za-z0-9])?\.?$`)
 
 func hostFormat(field *string) format {
-	return into(field, "an IP address, a host name, _local_, _site_, _global_ or 0.0.0.0", func(text string) (string, bool) {
+	return into(field, "an IP address, a host name, _local_, _site_, _global_ or 0.0.0.0, without a port, which http.port and transport.port set", func(text string) (string, bool) {
 		switch text {
 		case "_local_", "_site_", "_global_":
 			return text, true

@@ -21,7 +21,7 @@ type shape struct {
 }
 
 func numericID(claim string) shape {
-	return shape{claim, regexp.MustCompile(`^[0-9*]+$`).MatchString, "it is a number, and each claim needs its own --claim"}
+	return shape{claim, regexp.MustCompile(`^[0-9*]+$`).MatchString, "it is a number that the provider assigns, not a name, and each claim needs its own --claim"}
 }
 
 func fullRef(claim string) shape {

@@ -32,7 +32,7 @@ func (r *reader) members(name string, n *yaml.Node) iter.Seq2[*yaml.Node, *yaml.
 				continue
 			}
 			if line, twice := lines[key.Value]; twice {
-				r.fail(key, "%s has the key %s twice, first in line %d: keep one", name, quote(key.Value), line)
+				r.fail(key, "%s has the key %s twice, first in line %d: merge the two into one", name, quote(key.Value), line)
 				continue
 			}
 			if lines[key.Value] = key.Line; r.stopped || !yield(key, value) {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -27,8 +28,14 @@ const MaxSecretFile = 64 << 10
 func (p *Program) ReadInput(path string, limit int) (data []byte, name string, err error) {
 	if path != "-" {
 		data, err = localfile.ReadUpTo(path, limit)
-		if err != nil && token.HasSecret(path) {
+		switch {
+		case err == nil:
+		case token.HasSecret(path):
 			err = errors.New("that is a secret, not the name of a file: put it into a file, or give - and write it to stdin")
+		case path != "" && Exists(filepath.Join(path, "token")):
+			err = fmt.Errorf("%w; give an enrolled directory with --identity, or name a file in it", err)
+		case errors.Is(err, os.ErrNotExist) && limit == MaxSecretFile && !looksLikePath(path):
+			err = fmt.Errorf("%w; check the path, and if you gave the secret itself, put it into a file", err)
 		}
 		return data, path, err
 	}

@@ -68,6 +68,9 @@ func (p *Program) extraArgument(cmd *cobra.Command, limit int) string {
 	if limit > 0 { // ACCOUNT NAME is only an earlier spelling
 		takes, advice = "one argument, so nothing was changed", "run the command once for each argument"
 	}
+	if cmd.Flag("services") != nil {
+		advice = "give a service as --services NAME"
+	}
 	switch f := p.flagBefore(cmd, word); {
 	case f == nil:
 	case f.Name == "user":
@@ -156,6 +159,8 @@ func invalidValue(e *pflag.InvalidValueError) string {
 	switch {
 	case f.Value.Type() == "uint16":
 		reason = "must be a whole number from 0 to 65535"
+	case f.Name == "output" && strings.ContainsAny(value, "./"):
+		reason += "; this flag chooses a format, so to write a file, end the command with > FILE"
 	case f.Name == "log-level":
 		reason = "must be one of error, warn, info, debug"
 	case f.Value.Type() == "stringSlice":
