@@ -1,6 +1,7 @@
 package main
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -38,6 +39,8 @@ func TestAWrongCommandLineNamesTheMistake(t *testing.T) {
 			{"token revoke shop/web/a --output json shop/web/b", "run the command once for each"},
 			{"export shop -o shop.yml", "> FILE"},
 			{"gateway nginx shop/orders", "--services NAME"},
+			{"account create prod/shop/web", "must have the form NAMESPACE/NAME"},
+			{"settings unset auth.lease", "settings set NAME="},
 			{"audit --since", "--since needs a value, as in --since TIME"},
 			{"audit -since 2h", "did you mean '--since TIME'?"},
 			{"audit --acount a", "did you mean '--account ACCOUNT'?"},
@@ -145,6 +148,10 @@ func TestARefusedChangeNamesTheMistake(t *testing.T) {
 			{"settings set service_token.max_lifetime=0", "settings set NAME="},
 			{"proxy shop/orders=8001 --token-file '" + enrolled + "'", "--identity"},
 			{"backup save - --passphrase-file correct-horse-battery", "put it into a file"},
+			{"issuer create lab --preset gitlab --url " + testkit.Serve(t, http.NotFoundHandler()).URL, "--issuer-url"},
+			{"role create a --file " + file(`{"cluster":["read_tokens"]}`), "the usual privileges"},
+			{create + "--service-url https://orders.example", "a different URL"},
+			{"whoami --password-file " + password, "add --user"},
 			{"settings set colour=red", "jeton settings list"},
 			{create + "--rule 'web: accounts=web methods=get'", "\n  the rule [web]: [methods]"},
 			{create + "--service-url https://bücher.example", "Punycode"},
@@ -205,6 +212,8 @@ func TestAUselessInputIsAcceptedWithAWarning(t *testing.T) {
 			{gateway + " --node http://127.0.0.1:9200", "separated by commas"},
 			{"user create ann --role viewer", "no access to Jeton"},
 			{"account create shop/web --role viewer", "no access to Jeton"},
+			{"role-mapping create admins --username ann --role superuser", "not to the local user"},
+			{"service update shop/a --rule 'web: accounts=shop/web roles=viewer'", "write two rules"},
 			{"role-mapping create staff --group staff --role editor", "no access to Jeton"},
 		} {
 			if got := o.run(typed(mistake[0])...); got.code != exitOK || !strings.Contains(got.stderr, mistake[1]) {

@@ -26,10 +26,13 @@ func numericID(claim string) shape {
 
 func fullRef(claim string) shape {
 	fits := func(value string) bool {
+		if strings.Contains(value, ",refs/") {
+			return false
+		}
 		begin, _, star := strings.Cut(value, "*")
 		return strings.HasPrefix(begin, "refs/") || star && strings.HasPrefix("refs/", begin)
 	}
-	return shape{claim, fits, "it is a full name, such as refs/heads/main or refs/tags/v1"}
+	return shape{claim, fits, "it is a full name, such as refs/heads/main or refs/tags/v1, and a second name needs a second trust"}
 }
 
 // shapes are by the name of the preset.

@@ -39,6 +39,8 @@ func mistakenCredentialFlag(cmd *cobra.Command, f ClientFlags) string {
 	switch newPassword := cmd.Flag("new-password-file"); {
 	case f.PasswordFile != "" && newPassword != nil && !newPassword.Changed:
 		return "\n--password-file is for your own password; give the new password with --new-password-file"
+	case f.PasswordFile != "" && f.user == "":
+		return "\nif you are a different user, add --user"
 	case f.user != "" && cmd.Name() == "audit":
 		return "\n--user says who runs the command; to see the events of a user, give --account"
 	case f.user != "" && cmd.Name() == "list":

@@ -27,6 +27,14 @@ var synonyms = map[string]string{
 	"--rule": "--allow", "--yes": "--force",
 }
 
+// insteadOf has advice for the missing commands that a synonym cannot explain.
+var insteadOf = map[string]string{
+	"settings unset": "to restore a default, give no value, as in 'jeton settings set NAME='",
+	"settings reset": "to restore a default, give no value, as in 'jeton settings set NAME='",
+	"service rename": "a name cannot change, so create a service with the new name, move its guards and callers, and delete the old service",
+	"users create":   "for a user of the whole cluster, use 'jeton user create', and for a user of this node alone, 'jeton users useradd'",
+}
+
 func means(word, name string) bool { return slices.Contains(strings.Fields(synonyms[name]), word) }
 
 // below returns the commands of cmd that the help shows and that match.
@@ -86,6 +94,9 @@ func UnknownCommand(cmd *cobra.Command, word string) string {
 // unknownCommand says what to type instead of words that begin with no command of cmd.
 func unknownCommand(cmd *cobra.Command, words ...string) string {
 	message := fmt.Sprintf("unknown command %q for %q", UnknownCommand(cmd, words[0]), cmd.CommandPath())
+	if advice := insteadOf[cmd.Name()+" "+words[0]]; advice != "" {
+		return message + "; " + advice
+	}
 	var names []string
 	if meant := guesses(cmd, words...); meant != nil {
 		for _, c := range meant {

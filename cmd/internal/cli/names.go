@@ -12,7 +12,7 @@ import (
 
 // AccountArg checks that the first argument has the form of an account's name.
 func AccountArg(cmd *cobra.Command, args []string) error {
-	if len(SplitName(args)) > len(args) && cmd.Parent().Name() == "account" {
+	if len(SplitName(args)) > len(args) && cmd.Parent().Name() == "account" && cmd.Name() != "create" {
 		return UsageErrorf("that is the name of a token or a trust, but this command acts on a whole account (NAMESPACE/NAME); for one credential, use 'jeton token show', 'jeton token revoke' or 'jeton trust'")
 	}
 	if len(args) > 0 && !isAccount(args[0]) {

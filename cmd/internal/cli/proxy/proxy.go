@@ -144,7 +144,7 @@ func parsePorts(args, to []string) ([]port, error) {
 			}
 		}
 		if target == nil || !used {
-			return nil, cli.UsageErrorf("--to needs a service that has a port, and a URL without a user or a query, such as shop/orders=https://orders.example")
+			return nil, cli.UsageErrorf("--to needs SERVICE=URL: a service that has a port, and a URL without a user or a query, such as shop/orders=https://orders.example")
 		}
 	}
 	return ports, nil

@@ -82,12 +82,20 @@ func issuerWriteCommand(g *group, verb Verb) *cobra.Command {
 		},
 	})
 	cmd.MarkFlagsMutuallyExclusive("jwks-url", "jwks-file")
+	flag := func(name string) string { return cmd.Flags().Lookup(name).Value.String() }
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		err := run(cmd, args)
+		if err != nil && flag("url") != "" && flag("issuer-url") == "" && adviceAboutURL.MatchString(err.Error()) {
+			return fmt.Errorf("%w; %s", err, issuerURLAdvice)
+		}
+		return err
+	}
 	return preceded(cmd, func() error {
-		flag := func(name string) string { return cmd.Flags().Lookup(name).Value.String() }
 		given := trust.Issuer{Preset: flag("preset"), URL: flag("issuer-url")}
 		// Before any request: a mistaken --url would send the user's password to the issuer.
 		if mistaken := (trust.Issuer{URL: flag("url")}); given.URL == "" && mistaken.Platform() != "" {
-			return cli.UsageErrorf("--url is the address of Jeton; give the issuer's as --issuer-url")
+			return cli.UsageErrorf(issuerURLAdvice)
 		}
 		if verb == Create && flag("replace") != "true" && given.WithDefaults().URL == "" {
 			if given.Preset != "" && !slices.Contains(trust.Presets(), given.Preset) {
@@ -98,6 +106,8 @@ func issuerWriteCommand(g *group, verb Verb) *cobra.Command {
 		return nil
 	})
 }
+
+const issuerURLAdvice = "--url is the address of Jeton; give the issuer's as --issuer-url"
 
 func issuerListCommand(g *group) *cobra.Command {
 	var unused cli.APITime

@@ -46,6 +46,11 @@ any text, and /.../ is a regular expression. A nested claim begins with a dot, a
 		complete:   func(given resource.Body, replace bool) error { return addRules(who, given, replace) },
 		after: func(ctx context.Context, c *cli.Client, _ string, given, _ resource.Body) {
 			g.p.WarnMissingRoles(ctx, c, resource.Value[[]string](given, "roles"))
+			for _, name := range who.Usernames {
+				if _, err := c.API.User(ctx, name); err == nil {
+					g.p.Notef("warning: this mapping applies to an SSO user named %s, not to the local user; to change a local user's roles, use 'jeton user update'", name)
+				}
+			}
 		},
 	})
 	cmd.Flags().StringArrayVar(&who.Groups, "group", nil, "give the roles to the members of this `group`; repeat it")

@@ -82,6 +82,7 @@ func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
 			return changeRules(current, added, removed)
 		},
 		rehearse: func(_, _ resource.Body) bool { return true },
+		after:    func(context.Context, *cli.Client, string, resource.Body, resource.Body) { added.noteBothNeeded(g.p) },
 	})
 	cli.KeepSpelling(cmd.Flags(), "url", "service-url")
 	g.flags.RegisterNodeURL(cmd.Flags())

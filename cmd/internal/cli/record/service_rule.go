@@ -3,6 +3,8 @@ package record
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"jeton/cmd/internal/cli"
@@ -40,6 +42,15 @@ func (rules rulesFlag) Set(text string) error {
 	}
 	rules[name] = rule
 	return nil
+}
+
+// noteBothNeeded corrects the belief that a rule's accounts and roles are alternatives.
+func (rules rulesFlag) noteBothNeeded(p *cli.Program) {
+	for _, name := range slices.Sorted(maps.Keys(rules)) {
+		if rules[name]["accounts"] != nil && rules[name]["roles"] != nil {
+			p.Notef("note: a caller must match both accounts and roles of the rule %s; if either should be enough, write two rules", name)
+		}
+	}
 }
 
 // ruleKeyFault says what is wrong with the key of a condition, or returns "".
