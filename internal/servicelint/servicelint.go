@@ -55,6 +55,9 @@ func Warnings(s service.Service) (warnings []string) {
 	if u, err := url.Parse(s.URL); err == nil && (u.Hostname() == "0.0.0.0" || u.Hostname() == "::") {
 		warnings = append(warnings, "[url] has a listen address, which other machines cannot reach: give the host name or address that callers use")
 	}
+	if s.URL != "" && service.NormalURL(s.URL) == service.NormalURL(s.Upstream) {
+		warnings = append(warnings, "[url] is the same as [upstream], so callers would bypass the rules: give the address of the guard or the gateway as [url]")
+	}
 	warnings = append(warnings, foreign("[public]", s.Public, spelling.Path)...)
 	public := parsed(s.Public)
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {

@@ -35,11 +35,14 @@ func fullRef(claim string) shape {
 	return shape{claim, fits, "it is a full name, such as refs/heads/main or refs/tags/v1, and a second name needs a second trust"}
 }
 
+// noBranch is for the platforms that have the branch in [ref].
+var noBranch = shape{"branch", func(string) bool { return false }, "the provider sends no such claim, so use [ref] in its place"}
+
 // shapes are by the name of the preset.
 var shapes = map[string][]shape{
-	GitHub:  {numericID("repository_id"), numericID("repository_owner_id"), numericID("enterprise_id"), fullRef("ref")},
-	Forgejo: {numericID("repository_id"), numericID("repository_owner_id"), fullRef("ref")},
-	GitLab: {numericID("project_id"), numericID("namespace_id"), fullRef("ref_path"), {
+	GitHub:  {numericID("repository_id"), numericID("repository_owner_id"), numericID("enterprise_id"), fullRef("ref"), noBranch},
+	Forgejo: {numericID("repository_id"), numericID("repository_owner_id"), fullRef("ref"), noBranch},
+	GitLab: {numericID("project_id"), numericID("namespace_id"), fullRef("ref_path"), noBranch, {
 		"ref", func(value string) bool {
 			return !strings.HasPrefix(value, "refs/heads/") && !strings.HasPrefix(value, "refs/tags/")
 		},

@@ -74,6 +74,7 @@ func TestWhatATrustIsWarnedAbout(t *testing.T) {
 		{GitHub, "repository_id=42 ref=main event_name=push", "a full name, such as refs/heads/main"},
 		{GitHub, "repository_id=42 ref=release/* event_name=push", "a full name"},
 		{GitHub, "repository_id=42 ref=refs/heads/a,refs/heads/b event_name=push", "a second trust"},
+		{GitHub, "repository_id=42 ref=refs/heads/main branch=main event_name=push", "no such claim"},
 		{GitHub, "repository_id=42 ref=*/main event_name=push", ""},
 		{GitHub, "repository_id=acme/shop ref=refs/heads/main event_name=push", "[repository_id]: it is a number"},
 		{GitHub, "repository_id=42,ref=refs/heads/main environment=production event_name=push", "its own --claim"},

@@ -12,7 +12,7 @@ import (
 )
 
 // RefusedTokenAdvice follows a node's refusal of a token. A node does not tell an unauthenticated client the reason.
-const RefusedTokenAdvice = "may be incomplete, expired, revoked or from a different cluster, or its account may be disabled; an administrator can find out with 'jeton token inspect --value-file'"
+const RefusedTokenAdvice = "may be incomplete, expired, rotated, revoked or from a different cluster, or its account may be disabled; an administrator can find out with 'jeton token inspect --value-file'"
 
 // refusedCredential names the credential that authorization has chosen, and what may be wrong with it.
 func (p *Program) refusedCredential(f ClientFlags) string {
@@ -39,6 +39,8 @@ func mistakenCredentialFlag(cmd *cobra.Command, f ClientFlags) string {
 	switch newPassword := cmd.Flag("new-password-file"); {
 	case f.PasswordFile != "" && newPassword != nil && !newPassword.Changed:
 		return "\n--password-file is for your own password; give the new password with --new-password-file"
+	case f.PasswordFile != "" && cmd.Flag("passphrase-file") != nil:
+		return "\n--password-file is for your own password; give the backup's passphrase with --passphrase-file"
 	case f.PasswordFile != "" && f.user == "":
 		return "\nif you are a different user, add --user"
 	case f.user != "" && cmd.Name() == "audit":

@@ -27,8 +27,10 @@ var synonyms = map[string]string{
 	"--rule": "--allow", "--yes": "--force",
 }
 
-// insteadOf has advice for the missing commands that a synonym cannot explain.
+// insteadOf has advice for the missing commands and flags that a synonym cannot explain.
 var insteadOf = map[string]string{
+	"guard --public": "a guard gets its public paths from the cluster, so use 'jeton service update --public'",
+	"guard --rule":   "a guard gets its rules from the cluster, so use 'jeton service update --rule'",
 	"settings unset": "to restore a default, give no value, as in 'jeton settings set NAME='",
 	"settings reset": "to restore a default, give no value, as in 'jeton settings set NAME='",
 	"service rename": "a name cannot change, so create a service with the new name, move its guards and callers, and delete the old service",
@@ -130,6 +132,9 @@ func flagList(cmd *cobra.Command) string {
 
 // flagAdvice says what an unknown flag, such as --format, may mean. It returns "" if nothing fits.
 func flagAdvice(cmd *cobra.Command, unknown string) string {
+	if advice := insteadOf[cmd.Name()+" "+unknown]; advice != "" {
+		return "; " + advice
+	}
 	word, names := strings.TrimLeft(unknown, "-"), flagNames(cmd.Flags())
 	if args := strings.Fields(cmd.Use)[1:]; len(word) > 3 && len(args) > 0 && strings.Contains(args[0], strings.ToUpper(word)) {
 		return "; give " + strings.ToUpper(word) + " as an argument, without a flag"

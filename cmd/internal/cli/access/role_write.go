@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -89,6 +90,9 @@ The privilege manage_security changes accounts, tokens, services, users and role
 		})
 		if err != nil {
 			return err
+		}
+		if slices.ContainsFunc(applications, func(text string) bool { return strings.HasPrefix(text, "cluster:") }) {
+			p.Notef("warning: --application gives no privilege in Jeton itself; 'jeton role create --help' shows how to give cluster privileges with --file")
 		}
 		return p.Changed(output, args[0], result)
 	})

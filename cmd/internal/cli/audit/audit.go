@@ -76,7 +76,9 @@ each node that may lack events, and says before which time.
 			return err
 		}
 		if action != "" {
-			p.Notef("note: no event matches; --action takes the log's names, which differ from the commands': revoking a token is delete_service_token, and creating or updating a service is put_service; --only changes without --action shows the names")
+			p.Notef("note: no event matches; --action takes one name, not a list, and the log's names differ from the commands': revoking a token is delete_service_token, and creating or updating a service is put_service; --only changes without --action shows the names")
+		} else if strings.Count(account, "/") > 1 {
+			p.Notef("note: no event matches; give the name of a token with --token-name")
 		} else if name := account + service; name != "" && !strings.ContainsAny(name, "/*") {
 			p.Notef("note: no event matches; for an account or a service, give the whole name, or a pattern such as 'shop/*'")
 		}

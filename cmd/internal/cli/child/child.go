@@ -76,6 +76,7 @@ func Run(ctx context.Context, child *exec.Cmd) error {
 		code := exitCannotRun
 		if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
 			code = exitNotFound
+			err = fmt.Errorf("%w; check the program's name, and put no quotes around the whole command", err)
 		}
 		return &cli.ExitError{Code: code, Message: fmt.Sprint("cannot run the command: ", err)}
 	}

@@ -150,6 +150,9 @@ func printGateway(p *cli.Program, name string, o gateway.Options) error {
 		return cli.UsageErrorf("%v", err)
 	}
 	warnRepeatedAccount(p, config.Require)
+	if o.Certificate == "" && strings.HasSuffix(":"+o.Listen, ":443") {
+		p.Notef("warning: the gateway will serve plain HTTP on port 443; for TLS, give --certificate")
+	}
 	if _, err := fmt.Fprint(p.Stdout, config.Text); err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ func (f *Flag) URLFile() string { return filepath.Join(f.dir, urlFile) }
 func (f *Flag) readURLs() (string, error) {
 	data, err := localfile.Read(filepath.Join(f.path, urlFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%s %w, because it has no file %s: get a string from 'jeton token create --enroll', and give it to 'jeton enroll %[1]s'; "+
+		return "", fmt.Errorf("%s %w, because it has no file %s: check the path, or get a string from 'jeton token create --enroll', and give it to 'jeton enroll %[1]s'; "+
 			"if that command was interrupted, repeat it", f.dir, errNotEnrolled, urlFile)
 	} else if err != nil {
 		return "", fmt.Errorf("--identity: %w; name the directory that 'jeton enroll' has written, and run as the user who owns it", err)

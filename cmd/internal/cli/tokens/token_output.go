@@ -77,8 +77,8 @@ func foreignContent(ctx context.Context, c *cli.Client, path, account string) st
 	case isToken, unread == nil && len(bytes.TrimSpace(data)) == 0:
 		return ""
 	case text != "": // an imported key does not name its account, and an unknown secret must not be sent to a node
-		for t := range c.API.Tokens(ctx, account) {
-			if t.Imported {
+		for t, err := range c.API.Tokens(ctx, account) {
+			if err == nil && t.Imported {
 				return ""
 			}
 		}

@@ -81,6 +81,7 @@ func TestDevRunsACommandAndEndsAsItDoes(t *testing.T) {
 
 	p.run("-E", "xpack.security.http.ssl.enabled=true", "--", "sh", "-c", "jeton whoami | grep -o elastic").want(exitOK, "elastic\n", "")
 	p.run("--", "no-such-program").want(127, "", "cannot run the command")
+	p.run("--", "make test").want(127, "", "no quotes")
 	p.run("--", "./shop.yml").want(126, "", "cannot run the command")
 	p.run("-f", "shop.yml", "--").want(64, "", "the command after -- is missing")
 	p.run("-f", "shop.yml", "make", "test").want(64, "", "-- before a command")
