@@ -67,7 +67,7 @@ func nearMisses(claims map[string]string) (warnings []string) {
 		case advice == spelling.NoNegations || strings.HasSuffix(name, "!"): // --claim NAME!=VALUE
 			warnings = append(warnings, fmt.Sprintf("probably no JWT matches [%s]: trusts have no negations, so name only what is allowed", name))
 		case advice == spelling.Leftover:
-			warnings = append(warnings, fmt.Sprintf("[%s] looks like the leftover of a template, so probably no JWT matches: set the template's variable, and quote long numbers", name))
+			warnings = append(warnings, fmt.Sprintf("[%s] looks like the leftover of a template, so probably no JWT matches: Jeton expands no variables, so give the value itself, and quote long numbers", name))
 		case advice != "":
 			warnings = append(warnings, fmt.Sprintf("probably no JWT matches [%s]: %s", name, advice))
 		}

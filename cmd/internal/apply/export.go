@@ -56,7 +56,7 @@ func Export(actual client.Configuration, namespaces []string, where string) ([]b
 			return nil, fmt.Errorf("%s is not a namespace: give the part of an account's name before the slash", quote(namespace))
 		}
 		if !found[namespace] {
-			advice := "check its spelling, or leave it out to export every namespace"
+			advice := "check its spelling, or if you meant an output file, put > before its name"
 			if near := levenshtein.Nearest(namespace, slices.Sorted(maps.Keys(found)), 2); near != "" {
 				advice = "did you mean " + quote(near) + "?"
 			}

@@ -52,10 +52,11 @@ func (c *Client) Missing(kind, name string) error {
 	if kind == "account" && strings.HasPrefix(name, "elastic/") { // reserved for built-in accounts
 		return &MissingError{kind, name, "list those that do with: " + c.Command("jeton account list", "--all")}
 	}
+	advice := "check the name in '" + CommandOf(kind) + " list', or create it with: " + c.Command(CommandOf(kind)+" create", "", name)
 	if kind == "user" && isAccount(name) {
-		return &MissingError{kind, name, "that looks like the name of a service account, for which the command is 'jeton account'"}
+		advice = "for a service account, use 'jeton account'; for a user, " + advice
 	}
-	return &MissingError{kind, name, "check the name in '" + CommandOf(kind) + " list', or create it with: " + c.Command(CommandOf(kind)+" create", "", name)}
+	return &MissingError{kind, name, advice}
 }
 
 // CommandOf returns the command that manages a kind of thing, such as "role mapping".
