@@ -28,6 +28,7 @@ func TestSomebodyOnCallFindsWhyCallsAreRefused(t *testing.T) {
 		t.Errorf("on a phone, the overview is\n%s", text)
 	}
 	b.click("Audit")
+	b.click("Search the log")
 	b.fill("audit", "request", "ticket-4711\r")
 	b.sees("no_rule")
 	b.click("Details")
