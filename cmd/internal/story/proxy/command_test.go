@@ -49,7 +49,7 @@ func mistakes(s shop) {
 		"name a service":                 {64, []string{token}},
 		"put -- before a command":        {64, []string{service, token, "curl"}},
 		"after -- is missing":            {64, []string{service, token, "--"}},
-		"--to needs a service":           {64, []string{service, token, "--to", "shop/other=https://other.example"}},
+		"--to needs SERVICE=URL":         {64, []string{service, token, "--to", "shop/other=https://other.example"}},
 		"cannot log in as shop/other":    {1, []string{service, token, "--account", "shop/other"}},
 		"--to shop/none=URL":             {1, []string{"shop/none=0", token}},
 		"http://orders.example would":    {1, []string{s.record("http://orders.example", "") + "=0", token, "--", "echo", "started"}},
