@@ -125,7 +125,7 @@ func (t *table) read(body string) (rows []Row, errs []RowError) {
 			t.watched[i].see(cells[t.watched[i].Number-1], row.Line)
 		}
 		row.Key, row.Warning, err = t.key(cells)
-		if leadingComment.MatchString(text) {
+		if beginsLikeComment(text) {
 			row.Warning = strings.TrimPrefix(row.Warning+"; "+commentWarning, "; ")
 		}
 		name := [2]string{row.Account, row.Name}
@@ -200,7 +200,7 @@ func findHeader(text string, ignorable []string) (h header, body string, err err
 				return h, text, repeated
 			case len(lacks) < len(neededColumns) && (fewest == nil || len(lacks) < len(fewest)):
 				nearest, fewest, advice = h.line, lacks, ""
-				if leadingComment.MatchString(line) {
+				if beginsLikeComment(line) {
 					advice = "; it begins like a comment, which CSV does not allow"
 				}
 			}
@@ -307,7 +307,7 @@ func (t *table) roles(cell string) *[]string {
 func (k Key) CheckNames() error {
 	namespace, service, _ := strings.Cut(k.Account, "/")
 	switch {
-	case namespace == "" || service == "" || strings.Contains(service, "/") || leadingComment.MatchString(namespace):
+	case namespace == "" || service == "" || strings.Contains(service, "/") || beginsLikeComment(namespace):
 		return errors.New("the account must have the form NAMESPACE/SERVICE")
 	case !token.ValidName(k.Name):
 		return errors.New("the name must have 1 to 256 letters, digits, - and _, and must not begin with _")
