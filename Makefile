@@ -3,11 +3,13 @@
 
 GO        ?= go
 # The latest release. Its exported names must stay, and its manifests must be upgradable.
-RELEASE   ?= 66b49c23
+RELEASE   ?= a248c1ed
 # Code that is newer than this commit is linted. It does not move with the releases.
 LINTBASE  ?= dda1b1e
 # The bounds that `make load` sets for guards are relative to this release, so it does not move either.
 LOADBASE  ?= 63ae083e
+# The last release without checksums, and whose guards do not limit their checks. `make load` needs both.
+LOADOLD   ?= 66b49c23
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64 freebsd/amd64
 TIMEOUT   ?= 15m
 # For the targets that run under `nice`.
@@ -242,10 +244,10 @@ load: build ## three nodes behind real gateways, beside their limits and peers: 
 	GOBIN="$(CURDIR)/bin" $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@$(OAUTH2PROXY)
 	CGO_ENABLED=0 $(GO) build -trimpath -tags norawconn -o bin/jeton-norawconn ./cmd/jeton
 	cd test && $(GO) build -o ../bin/ ./load ./load/herd
-	GO="$(GO)" sh test/load/release.sh $(LOADBASE) $(RELEASE)
+	GO="$(GO)" sh test/load/release.sh $(LOADBASE) $(LOADOLD) $(RELEASE)
 	@[ -z "$(ETCD)" ] || { mkdir -p bin/etcd-src && cd bin/etcd-src && { [ -f go.mod ] || $(GO) mod init etcd; } && \
 		$(GO) get go.etcd.io/etcd/server/v3@$(ETCD) && $(GO) build -o ../etcd go.etcd.io/etcd/server/v3; }
-	bin/load -program bin/jeton -baseline bin/releases/$(LOADBASE) -latest bin/releases/$(RELEASE) -without-rawconn bin/jeton-norawconn -oauth2-proxy bin/oauth2-proxy $(if $(ETCD),-etcd bin/etcd) $(LOAD)
+	bin/load -program bin/jeton -baseline bin/releases/$(LOADBASE) -old bin/releases/$(LOADOLD) -latest bin/releases/$(RELEASE) -without-rawconn bin/jeton-norawconn -oauth2-proxy bin/oauth2-proxy $(if $(ETCD),-etcd bin/etcd) $(LOAD)
 
 # PARTS='guards million' measures only those; test/load/figures.sh has the names.
 figures: build ## every figure of docs/operate/performance.md, in 40 minutes on an idle machine

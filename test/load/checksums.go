@@ -8,17 +8,14 @@ import (
 	"path/filepath"
 )
 
-// withoutChecksums is the last release whose nodes neither add checksums nor check their files.
-const withoutChecksums = "66b49c23"
-
 // measureChecksums compares the rate of new tokens with that of a release without checksums. Two clusters of one
 // version differ by several percent, so each turn has a new pair of clusters.
 func measureChecksums(dir string) error {
-	if filepath.Base(*latest) != withoutChecksums {
-		fmt.Printf("\nthe cost of checksums needs RELEASE=%s, and is left out\n", withoutChecksums)
+	if *oldBuild == "" {
+		fmt.Println("\nwithout -old, the cost of checksums is left out")
 		return nil
 	}
-	builds := [2]build{released(*latest), current()}
+	builds := [2]build{released(*oldBuild), current()}
 	before, now := newSubject(builds[0].name, nil, nil, nil), newSubject(builds[1].name, nil, nil, nil)
 	writers := [2]*subject{before, now}
 	for range *turns {

@@ -56,6 +56,7 @@ var (
 	overloadGuards = flag.Int("overload-guards", 200, "how many guards the part overload has; its calls and idle guards scale with this number")
 
 	baseline = flag.String("baseline", "", "the `directory` with the programs of the release to which aims are relative")
+	oldBuild = flag.String("old", "", "the `directory` with the programs of 0.6.0, which has no checksums, and whose guards do not limit their checks")
 	latest   = flag.String("latest", "", "the `directory` with the programs of the latest release")
 
 	withoutRawConn = flag.String("without-rawconn", "", "compare with this `program`, built with the tag norawconn")

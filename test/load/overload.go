@@ -187,11 +187,11 @@ func (o *overload) noteRecovery(since time.Time, aim float64) {
 }
 
 func (o *overload) measureOldGuards() error {
-	if *latest == "" {
-		fmt.Println("without -latest, the row old-guards is left out")
+	if *oldBuild == "" {
+		fmt.Println("without -old, the row old-guards is left out")
 		return nil
 	}
-	o.build.herd = released(*latest).herd
+	o.build.herd = released(*oldBuild).herd
 	return o.measureLeadership()
 }
 
