@@ -5,7 +5,6 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/resource"
-	"jeton/security/service"
 )
 
 // An entry of oauth.audiences confines a token to the gateways that state it. A service's URL only keeps
@@ -13,29 +12,58 @@ import (
 // keep working. The record of such a token has unnamed as its first audience.
 const unnamed = ""
 
+// audienceIndex caches the normal forms of oauth.audiences, which can have a thousand entries.
+type audienceIndex struct {
+	setting []string
+	entries map[string][]string // by their normal forms
+}
+
+// listedAs returns the entries of oauth.audiences that are spellings of the audience.
+func (d *directory) listedAs(state *fsm.State, audience string) []string {
+	setting, index := state.TokenSettings().Audiences, d.audiences.Load()
+	if len(setting) == 0 {
+		return nil
+	}
+	if index == nil || !slices.Equal(index.setting, setting) {
+		index = &audienceIndex{setting, map[string][]string{}}
+		for _, entry := range setting {
+			normal := resource.NormalAudience(entry)
+			index.entries[normal] = append(index.entries[normal], entry)
+		}
+		d.audiences.Store(index)
+	}
+	return index.entries[resource.NormalAudience(audience)]
+}
+
 // audiencesOf returns the audiences of a new token's record, or nil. The cluster's own name binds
 // nothing unless it is listed: some clients must send an audience, and have no other.
-func audiencesOf(state *fsm.State, requested []string) (bound []string, err error) {
+func (d *directory) audiencesOf(state *fsm.State, requested []string) (bound []string, err error) {
 	settings, urls := state.TokenSettings(), map[string]string{} // as requested, by their normal forms
 	for _, audience := range requested {
-		if slices.Contains(settings.Audiences, audience) {
-			bound = append(bound, audience)
-		} else if audience != "" && audience != settings.Issuer {
-			urls[service.NormalURL(audience)] = audience
+		if audience != "" {
+			urls[resource.NormalAudience(audience)] = audience
 		}
 	}
+	for normal, audience := range urls {
+		if entries := d.listedAs(state, audience); entries != nil {
+			// Keep both spellings, because resource servers and nodes of earlier releases compare aud exactly.
+			bound = append(append(bound, audience), entries...)
+			delete(urls, normal)
+		}
+	}
+	delete(urls, resource.NormalAudience(settings.Issuer))
 	listed := len(bound)
 	for record := range state.Records(resource.Services.Name) {
 		if len(urls) == 0 {
 			break
 		}
-		if audience, is := urls[record.Unique]; is && record.Unique != "" {
+		if audience, is := urls[record.Unique]; is {
 			bound = append(bound, audience)
 			delete(urls, record.Unique)
 		}
 	}
 	if len(urls) > 0 && len(settings.Audiences) > 0 {
-		return nil, &GrantError{invalidTarget, "resource and audience must name services exactly as the cluster setting oauth.audiences lists them, or by their url"}
+		return nil, &GrantError{invalidTarget, "resource and audience must name services as the cluster setting oauth.audiences lists them, or by their url"}
 	}
 	if listed == 0 && bound != nil {
 		bound = append(bound, unnamed)
@@ -68,14 +96,5 @@ func (id Identity) confined() bool {
 
 // validFor reports whether the caller's token may pass a gateway that states this audience.
 func (id Identity) validFor(audience string) bool {
-	return len(id.Audiences) == 0 || slices.Contains(id.Audiences, audience) || id.alsoUnnamed && (audience == unnamed || id.boundToURL(audience))
-}
-
-// boundToURL reports whether one of the token's audiences is a spelling of a service's URL.
-func (id Identity) boundToURL(url string) bool {
-	if slices.Contains(id.Audiences, url) {
-		return true
-	}
-	normal := service.NormalURL(url)
-	return normal != "" && slices.ContainsFunc(id.Audiences, func(audience string) bool { return service.NormalURL(audience) == normal })
+	return len(id.Audiences) == 0 || id.alsoUnnamed && audience == unnamed || resource.HasAudience(id.Audiences, audience)
 }

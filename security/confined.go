@@ -2,9 +2,11 @@ package security
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"jeton/fsm"
+	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/service"
 )
@@ -20,15 +22,21 @@ func checkServiceName(name string) error {
 	return nil
 }
 
-// limitedBy returns the caller as bound and as confined as an access token's record.
-func (id Identity) limitedBy(t *fsm.OAuthToken) Identity {
-	id.Service = t.Service
-	return id.boundTo(t.Audiences)
+// limitedBy returns the caller as bound and as confined as an access token's record. An audience that
+// oauth.audiences lists confines the token even if the record says otherwise: the entry may be newer than the
+// token, or a node of an earlier release may not have recognized its spelling.
+func (d *directory) limitedBy(state *fsm.State, who Identity, t *fsm.OAuthToken) Identity {
+	who = who.boundTo(t.Audiences)
+	who.Service = t.Service
+	if who.alsoUnnamed && slices.ContainsFunc(who.Audiences, func(audience string) bool { return d.listedAs(state, audience) != nil }) {
+		who.alsoUnnamed = false
+	}
+	return who
 }
 
 // validAt reports whether the caller's token is neither confined nor bound to a different service.
 func (id Identity) validAt(p *policy) bool {
-	return (id.Service == "" || id.Service == p.record.Name) && (len(id.Audiences) == 0 || id.boundToURL(p.URL))
+	return (id.Service == "" || id.Service == p.record.Name) && (len(id.Audiences) == 0 || resource.HasAudience(id.Audiences, p.URL))
 }
 
 // mayIntrospect hides a confined token from all but its service and administrators. Any other resource

@@ -27,6 +27,7 @@ type directory struct {
 	trusts    *trustindex.Index
 	policies  policyCache
 	mappings  mappingCache
+	audiences atomic.Pointer[audienceIndex]
 
 	budgetCache atomic.Pointer[cachedBudgets]
 	lapsedCache cachedLapsed

@@ -137,7 +137,7 @@ func (d *directory) granted(state *fsm.State, owner Identity, r AccessRequest) (
 	if err := checkScope(owner, scope); err != nil {
 		return Identity{}, err
 	}
-	audiences, err := audiencesOf(state, r.Audiences)
+	audiences, err := d.audiencesOf(state, r.Audiences)
 	if err != nil {
 		return Identity{}, err
 	}

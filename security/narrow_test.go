@@ -224,7 +224,7 @@ func TestABoundTokenPassesOnlyAGatewayThatStatesItsAudience(t *testing.T) {
 	expectPasses(bound, orders)
 	expectPasses(ask(billing, orders, orders), orders, billing)
 	expectPasses(ask("https://jeton.example", ""), "", orders, billing)
-	expectCode(t, second(n.CreateAccessTokenFor(ctx, worker, AccessRequest{Audiences: []string{orders, orders + "/"}})), invalidTarget, "oauth.audiences")
+	expectCode(t, second(n.CreateAccessTokenFor(ctx, worker, AccessRequest{Audiences: []string{orders, orders + "/v2"}})), invalidTarget, "oauth.audiences")
 
 	text := strings.TrimPrefix(bound, "Bearer ")
 	for where, err := range map[string]error{

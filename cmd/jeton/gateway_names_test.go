@@ -37,6 +37,7 @@ func TestGatewayWarnsAboutEveryNameThatDoesNotExist(t *testing.T) {
 		}
 		warns(admin, "role=shop-read,viewer&account=apps/ci,apps/*,elastic/kibana&users=true&challenge=basic")
 		warns(admin, "privilege=shop:read,shop:undefined,shop:data:read/cart&audience=https://shop.example")
+		warns(admin, "account=apps/ci&audience=https://Shop.example:443/")
 		warns(admin, "role=shop-read,shop-raed&role=unheard-of", "role shop-raed does not exist; did you mean shop-read?", "role unheard-of does not exist")
 		warns(admin, "account=apps/cj,aps/*", "account apps/cj does not exist; did you mean apps/ci?", "account aps/* does not exist")
 		warns(admin, "privilege=shop:raed,shpo:read", "privilege shop:raed does not exist; did you mean shop:read?", "privilege shpo:read does not exist")

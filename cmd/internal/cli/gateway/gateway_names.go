@@ -9,6 +9,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/requirement"
+	"jeton/internal/resource"
 	"jeton/internal/text/wildcard"
 )
 
@@ -59,6 +60,9 @@ func warnRepeatedAccount(p *cli.Program, r requirement.Requirement) {
 // isKnown reports whether a name in a requirement matches one in the cluster. The requirement can
 // have patterns of accounts, and the cluster patterns of privileges.
 func isKnown(kind, name string, known []string) bool {
+	if kind == requirement.Audience {
+		return resource.HasAudience(known, name)
+	}
 	return slices.ContainsFunc(known, func(k string) bool {
 		return k == name || kind == requirement.Account && wildcard.MatchStars(name, k) || kind == requirement.Privilege && wildcard.Match(k, name)
 	})
