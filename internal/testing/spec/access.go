@@ -9,6 +9,14 @@ import (
 // ListedAudience is the one entry of the setting oauth.audiences.
 const ListedAudience = "https://partner.example"
 
+// normalAudience returns the spelling that the model uses for a URL. The model's URLs have no path.
+func normalAudience(url string) string {
+	for _, suffix := range []string{"/", ":443", "."} {
+		url = strings.TrimSuffix(url, suffix)
+	}
+	return strings.ToLower(url)
+}
+
 // An Answer says whether a request passes, and as whom. The zero Answer is a refusal.
 type Answer struct {
 	Passes bool
@@ -64,6 +72,7 @@ type Requirement struct {
 
 // Require says who passes a gateway with that requirement.
 func (s *State) Require(c Credential, r Requirement, at Moment) Answer {
+	r.Audience = normalAudience(r.Audience)
 	return s.first(s.bearer(c, at, func(c Caller) bool {
 		switch {
 		case c.Service != "", !c.IsAccount && !r.Users:
@@ -97,7 +106,7 @@ func (s *State) Check(c Credential, r Request, at Moment) Answer {
 	if callers := s.bearerAt(service, c, at); len(callers) > 0 {
 		caller := callers[0]
 		confinedElsewhere := caller.Service != "" && caller.Service != r.Service
-		boundElsewhere := caller.Audience != "" && caller.Audience != service.URL
+		boundElsewhere := caller.Audience != "" && caller.Audience != normalAudience(service.URL)
 		if !confinedElsewhere && !boundElsewhere && s.admits(service, caller, r) {
 			return s.answer(caller)
 		}
@@ -123,7 +132,7 @@ func (s *State) Continues(c Credential, r Request, opened Answer, at Moment) boo
 	}
 	at.Open = true
 	return slices.ContainsFunc(c.callers(s, at), func(c Caller) bool {
-		admitted := (c.Audience == "" || c.Audience == service.URL) && s.admits(service, c, r)
+		admitted := (c.Audience == "" || c.Audience == normalAudience(service.URL)) && s.admits(service, c, r)
 		return c.Name == opened.As && (anybody || admitted) && within(strings.FieldsFunc(opened.Roles, isComma), s.existing(c.Roles))
 	})
 }

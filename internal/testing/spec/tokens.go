@@ -153,8 +153,9 @@ type Login struct {
 
 // LogIn exchanges a service token, a JWT or a password for an access token. A password also gets a refresh token.
 func (s *State) LogIn(l Login, id ID, now time.Time) (AccessToken, bool) {
+	l.Audience = normalAudience(l.Audience)
 	known := l.Audience == "" || l.Audience == ListedAudience ||
-		slices.ContainsFunc(slices.Collect(maps.Values(s.Services)), func(s Service) bool { return s.URL == l.Audience })
+		slices.ContainsFunc(slices.Collect(maps.Values(s.Services)), func(s Service) bool { return normalAudience(s.URL) == l.Audience })
 	for _, c := range l.With.callers(s, At(now)) {
 		if c.via == nil || c.disabled || c.IsAccount && c.Name != l.Account || !within(l.Only, s.existing(c.Roles)) {
 			continue

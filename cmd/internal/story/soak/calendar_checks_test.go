@@ -79,7 +79,7 @@ func (c *calendar) drawRequirement() (want spec.Requirement, stated string) {
 	if want.Account == "" {
 		want.Role, want.Users = pick(c.run, roles...), c.oneIn(2)
 	}
-	want.Audience = pick(c.run, "", "", spec.ListedAudience, urlOf(services[0]))
+	want.Audience = pick(c.run, "", "", spec.ListedAudience, urlOf(services[0]), "", "", spec.ListedAudience+":443", urlOf(services[0])+"/")
 	var parts []string
 	for _, part := range []string{"account=" + want.Account, "role=" + want.Role, "audience=" + want.Audience, map[bool]string{true: "users=true"}[want.Users]} {
 		if part != "" && !strings.HasSuffix(part, "=") {

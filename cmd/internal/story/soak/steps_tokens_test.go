@@ -205,7 +205,8 @@ func (r *run) logInWith(with *credential) {
 	l := spec.Login{With: with.Credential, Account: r.accountOf(with.Credential), Only: r.narrowing()}
 	switch r.random.IntN(6) {
 	case 0:
-		l.Audience = pick(r, spec.ListedAudience, urlOf(pick(r, services...)))
+		address := urlOf(pick(r, services...))
+		l.Audience = pick(r, spec.ListedAudience, address, spec.ListedAudience+"/", strings.ToUpper(address)+":443")
 	case 1, 2:
 		l.Service, l.Outlast = pick(r, services...), r.oneIn(2) && r.now().After(r.busyUntil[path.Dir(l.Account)])
 	}
