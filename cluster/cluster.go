@@ -53,6 +53,8 @@ type Cluster struct {
 	port    *peer.Port // nil in a simulation
 	// newRaft is raft.NewRaft. The simulation wraps the arguments, to pause Raft's goroutines.
 	newRaft func(*raft.Config, raft.FSM, raft.LogStore, raft.StableStore, raft.SnapshotStore, raft.Transport) (*raft.Raft, error)
+	// pieceSize is maxPiece. The simulation lowers it, because its entries are tiny.
+	pieceSize int
 
 	// The tasks of the leader.
 	admission  *admission
@@ -108,7 +110,7 @@ func Open(cfg Config) (*Cluster, error) {
 
 func newCluster(cfg Config) *Cluster {
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &Cluster{cfg: cfg, timing: cfg.Timing.withDefaults(), log: cfg.Logger, ctx: ctx, cancel: cancel, toRaft: make(chan raft.RPC), newRaft: raft.NewRaft}
+	c := &Cluster{cfg: cfg, timing: cfg.Timing.withDefaults(), log: cfg.Logger, ctx: ctx, cancel: cancel, toRaft: make(chan raft.RPC), newRaft: raft.NewRaft, pieceSize: maxPiece}
 	var fatal sync.Once
 	c.cfg.Fatal = func(err error) { fatal.Do(func() { cfg.Fatal(err) }) }
 	permitClock := c.cfg.Clock

@@ -169,7 +169,7 @@ func (c *Cluster) commitHere(ctx context.Context, how string, entries [][]byte) 
 }
 
 // maxBatch bounds the entries that share a record of Raft's log, in bytes. Raft counts only
-// records where it limits its cache, its messages and the log behind a snapshot.
+// records where it limits its cache and its writes.
 const maxBatch = 8000
 
 // fitting returns how many of the first items fit into the limit together; at least one, if

@@ -12,6 +12,7 @@ import (
 	"jeton/cluster/formation"
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
+	"jeton/internal/diskspace"
 	"jeton/internal/integrity"
 )
 
@@ -76,7 +77,7 @@ type Handler func(ctx context.Context, body []byte) ([]byte, error)
 
 // Config is what Open needs. All fields are required but Dial, Bootstrap, Secret,
 // Hosts, Cluster, Others, OtherCluster, Moved, Level, Proposed, WrongSecret, Guards, Repairs, Cured,
-// Installing, Clock and Pause.
+// Installing, Disk, Clock and Pause.
 type Config struct {
 	Self peer.Node
 	// Moved is called regularly with this node, and returns it with its present
@@ -133,6 +134,8 @@ type Config struct {
 	Cured func(*integrity.Damage)
 	// Installing is called before a leader's snapshot up to an index replaces this node's state.
 	Installing func(index uint64)
+	// Disk watches the free space in Dir; nil: there is always room.
+	Disk *diskspace.Reserve
 	// Clock measures leases; nil is the machine's.
 	Clock func() Reading
 	// Pause is called at the Pause points, where a node that stops for a while could do
@@ -171,7 +174,8 @@ type Timing struct {
 	Replacement time.Duration
 	// Snapshots are taken after this many entries, or more if the state is large; default
 	// 8192. They are counted once in one to two SnapshotIntervals; default 2 s.
-	// TrailingLogs are kept behind a snapshot; default 10240.
+	// TrailingLogs are kept behind a snapshot; by default, the entries since the previous snapshot.
+	// Limits in bytes apply besides both numbers.
 	SnapshotThreshold uint64
 	TrailingLogs      uint64
 	SnapshotInterval  time.Duration
@@ -190,7 +194,6 @@ func (t Timing) withDefaults() Timing {
 	t.Unreachable = cmp.Or(t.Unreachable, 5*time.Second)
 	t.Replacement = cmp.Or(t.Replacement, 10*time.Minute)
 	t.SnapshotThreshold = cmp.Or(t.SnapshotThreshold, 8192)
-	t.TrailingLogs = cmp.Or(t.TrailingLogs, 10240)
 	t.SnapshotInterval = cmp.Or(t.SnapshotInterval, 2*time.Second)
 	t.Verify = cmp.Or(t.Verify, 24*time.Hour)
 	return t

@@ -31,8 +31,8 @@ func (c *Cluster) raftConfig(logger *raftstore.Logger) *raft.Config {
 	conf.LeaderLeaseTimeout = c.timing.Heartbeat // well above idleGap
 	conf.CommitTimeout = c.timing.Commit
 	conf.SnapshotThreshold = math.MaxUint64 // takeSnapshots decides
-	conf.TrailingLogs = c.timing.TrailingLogs
-	conf.MaxAppendEntries = 128 // with maxBatch, 1 MB in a message
+	conf.TrailingLogs = math.MaxUint64      // compact decides
+	conf.MaxAppendEntries = 128             // pieceTransport limits the bytes
 	conf.BatchApplyCh = true
 	conf.NoLegacyTelemetry = true
 	conf.Logger = logger
@@ -69,12 +69,14 @@ func (c *Cluster) openRaft(transport raftstore.Transport, conf *raft.Config) err
 	c.commits.resume(c.store.Log)
 	var err error
 	c.fsm = raftstore.NewFSM(c.cfg.Machine, c.cfg.Fatal)
-	early := newEarlyTransport(stallTransport{deposedTransport{raftstore.WithoutBoundary(transport), c}, c})
+	pieces := &pieceTransport{Transport: stallTransport{deposedTransport{raftstore.WithoutBoundary(transport), c}, c}, size: c.pieceSize}
+	early := newEarlyTransport(pieces)
 	voting := votingTransport{&idleTransport{earlyTransport: early, c: c}, c.toRaft}
 	log := earlyLog{watchedLog{&retryLog{LogStore: haltingLog{c.store.Log, c}, c: c}, &c.disk, c.commits.wrote}, early, c}
 	stable := &orderedVotes{StableStore: insistentTerm{watchedStable{c.store.Stable, &c.disk}, c}}
+	snapshots := frugalSnapshots{c.store.Snapshots, c}
 	c.opening.Add(1)
-	c.raft, err = c.startRaft(func() (*raft.Raft, error) { return c.newRaft(conf, c.fsm, log, stable, c.store.Snapshots, voting) })
+	c.raft, err = c.startRaft(func() (*raft.Raft, error) { return c.newRaft(conf, c.fsm, log, stable, snapshots, voting) })
 	c.opening.Done()
 	if err != nil {
 		return fmt.Errorf("open Raft: %w", err)

@@ -97,6 +97,7 @@ func (n *simNode) start() {
 		Pause:   l.pause,
 	})
 	l.cluster, c.newRaft = c, l.newRaft
+	c.pieceSize = 1 << n.world.net.chance(12) // from one entry in each piece to a whole message
 	wire := l.wire
 	c.wire, c.book = wire, &peer.AddressBook{}
 	var err error

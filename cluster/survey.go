@@ -26,6 +26,14 @@ type survey struct {
 	failed  map[string]error // of each member's latest request
 	watched time.Duration    // see watch; until the latest round
 	round   time.Duration    // the latest, on the boot clock
+	recent  []progress       // of this leader, in the rounds of the last peer.BehindAfter
+	settled uint64           // the index that this leader had reached before those rounds
+}
+
+// progress is the index that a leader had reached at a time, by watch.
+type progress struct {
+	index uint64
+	at    time.Duration
 }
 
 // longestGap limits how much of the time between two rounds counts. A leader that asked
@@ -36,7 +44,8 @@ const longestGap = 2 * time.Second
 // reported is a member's latest answer, and when it came, by watch.
 type reported struct {
 	Status
-	at time.Duration
+	at     time.Duration
+	behind bool // the member lacked what was committed peer.BehindAfter earlier
 }
 
 func newSurvey(c *Cluster, r *leaderTerm) *survey {
@@ -69,6 +78,10 @@ func (s *survey) beginRound() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.watched, s.round = s.watchLocked(), s.c.cfg.Clock().Boot
+	s.recent = append(s.recent, progress{s.c.index(), s.watched})
+	for s.watched-s.recent[0].at >= peer.BehindAfter {
+		s.settled, s.recent = s.recent[0].index, s.recent[1:]
+	}
 }
 
 // ask asks all members that have no open question, and waits for them until ctx ends. A
@@ -125,7 +138,7 @@ func (s *survey) askOne(id string, body []byte) {
 	delete(s.asking, id)
 	s.failed[id] = err
 	if err == nil {
-		s.answers[id] = reported{status, s.watchLocked()}
+		s.answers[id] = reported{status, s.watchLocked(), status.Index < s.settled}
 	}
 }
 
@@ -165,10 +178,10 @@ func (s *survey) dead(id string, threshold time.Duration) bool {
 }
 
 // stats returns what autopilot evaluates. A member has no contact if it is unreachable,
-// whatever its last answer was, if it cannot call this leader, or if its disk is stalled.
+// whatever its last answer was, if it cannot call this leader, if its disk is stalled, or if it is behind.
 func (s *survey) stats(id string) *autopilot.ServerStats {
 	r, ok := s.latest(id)
-	if unanswered, _ := s.unanswered(id); !ok || unanswered > peer.SilentAfter || !s.canCall(r) || r.DiskStalled > 0 {
+	if unanswered, _ := s.unanswered(id); !ok || unanswered > peer.SilentAfter || !s.canCall(r) || r.DiskStalled > 0 || r.behind {
 		return &autopilot.ServerStats{LastContact: -1, LastTerm: r.LastTerm, LastIndex: r.LastIndex}
 	}
 	return &autopilot.ServerStats{
@@ -198,6 +211,9 @@ func (s *survey) overview(state *autopilot.State) peer.Overview {
 		if unanswered, known := s.unanswered(id); known {
 			// Rounded up, so that a member that counts as unreachable here does so everywhere.
 			health.Silence = (unanswered + time.Millisecond - 1).Milliseconds()
+		}
+		if r, ok := s.latest(id); ok {
+			health.Behind = r.behind && r.DiskStalled == 0 // a member with a stalled disk does not catch up
 		}
 		o.Members[id] = health
 	}

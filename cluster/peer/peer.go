@@ -75,7 +75,13 @@ type MemberHealth struct {
 	Uncallable bool `json:"uncallable,omitempty"`
 	// Damage says why a member that has asked for its repair is damaged, and why it has not been repaired.
 	Damage string `json:"damage,omitempty"`
+	// Behind is set if the member lacks an entry that was committed BehindAfter ago.
+	Behind bool `json:"behind,omitempty"`
 }
+
+// BehindAfter is how long a member may lack a committed entry before it counts as catching up. The number of
+// entries that it lacks says little, because a few large entries take minutes on a slow link.
+const BehindAfter = 10 * time.Second
 
 // SilentAfter is how long a member may not have answered the leader before it counts as
 // unreachable: a little longer than a question may take.

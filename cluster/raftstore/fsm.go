@@ -38,13 +38,16 @@ type FSM struct {
 	batched, saved atomic.Uint64
 	hurried        atomic.Bool   // see Hurry
 	restores       atomic.Uint64 // calls of Restore
+	bytes          byteCount
 
 	changing sync.Mutex // held while the machine changes, and guards applied
 	applied  position   // of the latest entry that Apply has had since Restore
 }
 
 // NewFSM returns an FSM that calls fatal once it can no longer follow the log.
-func NewFSM(m Machine, fatal func(error)) *FSM { return &FSM{machine: m, fatal: fatal} }
+func NewFSM(m Machine, fatal func(error)) *FSM {
+	return &FSM{machine: m, fatal: fatal, bytes: byteCount{grown: make(chan struct{}, 1)}}
+}
 
 // Failed reports whether the machine has refused an entry or a snapshot.
 func (f *FSM) Failed() bool { return f.failed.Load() != nil }
@@ -58,6 +61,7 @@ func (f *FSM) Apply(l *raft.Log) any {
 	f.changing.Lock()
 	defer f.changing.Unlock()
 	f.applied = position{l.Index, l.Term}
+	f.bytes.add(uint64(len(l.Data)))
 	entries, err := apply(f.machine, l)
 	if err != nil {
 		f.failed.Store(&err)
@@ -90,14 +94,15 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.failed.Load(); err != nil {
 		return nil, *err
 	}
-	batched, restores := f.batched.Load(), f.restores.Load()
-	return snapshot{paced{f.machine.Snapshot(), &f.hurried}, func() error {
+	batched, bytes, restores := f.batched.Load(), f.bytes.applied.Load(), f.restores.Load()
+	return snapshot{paced{f.machine.Snapshot(), f}, func() error {
 		// hashicorp/raft v1.7.3 takes the snapshot that ends last for the latest. It would then
 		// vote as if it lacked the entries of the one that it has received meanwhile.
 		if f.restores.Load() != restores {
 			return errOvertaken
 		}
 		f.saved.Store(batched)
+		f.bytes.saved.Store(bytes)
 		return nil
 	}}, nil
 }
@@ -111,6 +116,7 @@ func (f *FSM) Restore(r io.ReadCloser) error {
 	f.applied = position{}
 	f.restores.Add(1)
 	f.saved.Store(f.batched.Load())
+	f.bytes.saved.Store(f.bytes.applied.Load())
 	err := f.machine.Restore(r)
 	if err != nil {
 		f.failed.Store(&err)

@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"io"
-	"sync/atomic"
 	"time"
 )
 
@@ -15,23 +14,23 @@ const snapshotRate = 64 << 20
 // for a node that stops.
 func (f *FSM) Hurry() { f.hurried.Store(true) }
 
-// paced is a state that is written below snapshotRate until it is hurried.
+// paced is a state that is written below snapshotRate until it is hurried or overdue.
 type paced struct {
-	state   io.WriterTo
-	hurried *atomic.Bool
+	state io.WriterTo
+	fsm   *FSM
 }
 
 // WriteTo implements io.WriterTo.
-func (p paced) WriteTo(w io.Writer) (int64, error) { return p.state.WriteTo(pacedWriter{w, p.hurried}) }
+func (p paced) WriteTo(w io.Writer) (int64, error) { return p.state.WriteTo(pacedWriter{w, p.fsm}) }
 
 type pacedWriter struct {
 	io.Writer
-	hurried *atomic.Bool
+	fsm *FSM
 }
 
 // Write implements io.Writer.
 func (w pacedWriter) Write(p []byte) (int, error) {
-	if !w.hurried.Load() {
+	if !w.fsm.hurried.Load() && !w.fsm.Overdue() {
 		time.Sleep(time.Duration(len(p)) * time.Second / snapshotRate)
 	}
 	return w.Writer.Write(p)

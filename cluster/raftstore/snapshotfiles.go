@@ -159,6 +159,27 @@ func (s *checkedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, e
 	return meta, state, err
 }
 
+// DropOlderSnapshots deletes all snapshots but the newest, after verifying the newest. That makes room for the
+// next snapshot, which would replace them anyway.
+func (s *Store) DropOlderSnapshots() error {
+	if s.files == nil {
+		return nil
+	}
+	s.files.changing.Lock()
+	defer s.files.changing.Unlock()
+	found, err := listSnapshots(s.dir)
+	if err != nil || len(found) < keptSnapshots {
+		return err
+	}
+	if err := found[0].checkState(io.Discard); err != nil || found[0].damage != nil {
+		return err
+	}
+	for _, older := range found[1:] {
+		err = errors.Join(err, os.RemoveAll(older.dir))
+	}
+	return err
+}
+
 // examine follows a failed read, which a concurrent snapshot can cause too.
 func (s *checkedSnapshots) examine() {
 	s.changing.Lock()

@@ -61,7 +61,20 @@ func (s *syncedSink) Close() error {
 	if err := localfile.SyncDir(s.dir); err != nil {
 		return errors.Join(err, s.Cancel())
 	}
-	return s.SnapshotSink.Close()
+	if err := s.SnapshotSink.Close(); err != nil {
+		return errors.Join(err, s.discard())
+	}
+	return nil
+}
+
+// Cancel implements raft.SnapshotSink.
+func (s *syncedSink) Cancel() error { return errors.Join(s.SnapshotSink.Cancel(), s.discard()) }
+
+// discard frees the space of an unfinished snapshot. After a failed write, FileSnapshotSink neither closes nor
+// deletes its file, so one snapshot that does not fit would keep the disk full.
+func (s *syncedSink) discard() error {
+	_ = os.Truncate(filepath.Join(s.dir, stateFile), 0) // usually the file is already gone
+	return os.RemoveAll(s.dir)
 }
 
 // snapshotStore also removes from the log what a snapshot replaces; see dropReplaced.

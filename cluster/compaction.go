@@ -1,0 +1,68 @@
+package cluster
+
+import (
+	"io"
+
+	"github.com/hashicorp/raft"
+
+	"jeton/internal/diskspace"
+)
+
+// compact deletes the entries that the log no longer needs. Raft's own compaction is off, because it counts
+// entries, and counts them from the end of the log, which keeps moving.
+func (c *Cluster) compact() {
+	log := watchedLog{LogStore: c.store.Log, disk: &c.disk}
+	first, err := log.FirstIndex()
+	if oldest := c.oldestNeeded(); err == nil && first > 0 && first < oldest {
+		err = log.DeleteRange(first, oldest-1)
+	}
+	if err != nil && c.ctx.Err() == nil {
+		c.log.Warn("cannot delete old entries of the log; trying again after the next snapshot", "error", err)
+	}
+}
+
+// oldestNeeded returns the index at which the log should begin. The log reaches back to the previous snapshot, for
+// a member that is still receiving that snapshot, and in case the newest snapshot is damaged. But it keeps at most
+// two budgets of bytes before the newest snapshot's last entry.
+func (c *Cluster) oldestNeeded() uint64 {
+	newest, previous := c.heldSnapshots()
+	index, wanted, room := newest.Index, previous.Index, 2*int64(c.logBudget())
+	if c.timing.TrailingLogs > 0 {
+		wanted = index - min(index, c.timing.TrailingLogs-1)
+	}
+	for entry := new(raft.Log); index > wanted && c.store.Log.GetLog(index-1, entry) == nil; index-- {
+		if room -= int64(len(entry.Data)); room < 0 {
+			break
+		}
+	}
+	return index
+}
+
+// frugalSnapshots is a raft.SnapshotStore that fits snapshots onto a nearly full disk.
+type frugalSnapshots struct {
+	raft.SnapshotStore
+	c *Cluster
+}
+
+// Create implements raft.SnapshotStore. The snapshot fails before it takes the room for the next log entries.
+func (s frugalSnapshots) Create(version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+	if s.c.lowDisk() {
+		if err := s.c.store.DropOlderSnapshots(); err != nil {
+			s.c.log.Warn("cannot delete an older snapshot to make room for the next snapshot", "error", err)
+		}
+	}
+	sink, err := s.SnapshotStore.Create(version, index, term, conf, confIndex, trans)
+	// If that room is already gone, only a snapshot can help. It may fit into the blocks that are reserved for root.
+	if err != nil || s.c.cfg.Disk.Check(diskspace.Snapshots) != nil {
+		return sink, err
+	}
+	return frugalSink{sink, s.c.cfg.Disk.Writer(diskspace.Snapshots, s.c.cfg.Dir, sink)}, nil
+}
+
+type frugalSink struct {
+	raft.SnapshotSink
+	checked io.Writer
+}
+
+// Write implements raft.SnapshotSink.
+func (s frugalSink) Write(p []byte) (int, error) { return s.checked.Write(p) }

@@ -1,0 +1,64 @@
+package cluster
+
+import (
+	"sync"
+
+	"github.com/hashicorp/raft"
+
+	"jeton/cluster/raftstore"
+)
+
+// maxPiece bounds the bytes of entries in one message to a follower, unless it has only one entry.
+const maxPiece = 256 << 10
+
+// pieceTransport sends a large message as consecutive pieces, each with its own deadline. hashicorp/raft limits only
+// the number of a message's entries, so a message could be too large ever to cross a slow link in time.
+//
+// It never trims a message: after a success, Raft credits the follower with every entry that it has asked to send.
+type pieceTransport struct {
+	raftstore.Transport
+	size int // of a piece, in bytes
+	// interrupted has the last entry that each follower accepted before an error. Raft then repeats the whole
+	// message, and a link that fails every minute would never carry all of it.
+	interrupted sync.Map // raft.ServerID → logPosition
+}
+
+// AppendEntries implements raft.Transport. The response is that to the last piece that was sent.
+func (t *pieceTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if t.fitting(args.Entries) == len(args.Entries) {
+		return t.Transport.AppendEntries(id, to, args, resp)
+	}
+	previous, rest := t.resume(id, args)
+	for len(rest) > 0 {
+		piece, n := *args, t.fitting(rest)
+		piece.PrevLogEntry, piece.PrevLogTerm, piece.Entries = previous.Index, previous.Term, rest[:n]
+		// A follower without correctAppend would also commit what a deposed leader has left after the piece.
+		piece.LeaderCommitIndex = min(args.LeaderCommitIndex, endOf(&piece).Index)
+		*resp = raft.AppendEntriesResponse{}
+		if err := t.Transport.AppendEntries(id, to, &piece, resp); err != nil {
+			t.interrupted.Store(id, previous)
+			return err
+		}
+		if !resp.Success {
+			return nil
+		}
+		previous, rest = endOf(&piece), rest[n:]
+	}
+	return nil
+}
+
+func (t *pieceTransport) fitting(entries []*raft.Log) int {
+	return fitting(entries, t.size, func(entry *raft.Log) int { return len(entry.Data) })
+}
+
+// resume returns the entries that remain to be sent, and the entry before them. At least one entry remains. The
+// follower accepts that entry only if it has all earlier entries, so a wrong guess loses nothing.
+func (t *pieceTransport) resume(id raft.ServerID, m *raft.AppendEntriesRequest) (previous logPosition, rest []*raft.Log) {
+	accepted, _ := t.interrupted.LoadAndDelete(id)
+	for i, entry := range m.Entries[:len(m.Entries)-1] {
+		if p := (logPosition{entry.Index, entry.Term}); p == accepted {
+			return p, m.Entries[i+1:]
+		}
+	}
+	return logPosition{m.PrevLogEntry, m.PrevLogTerm}, m.Entries
+}

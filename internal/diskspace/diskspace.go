@@ -1,0 +1,153 @@
+// Package diskspace keeps a reserve on the disk of path.data, so that Raft can always store a login or a
+// revocation. Each node decides from its own disk, so one full replica stops nobody else. Space that cannot be
+// measured refuses nothing. docs/operate/disk.md states the rules.
+package diskspace
+
+import (
+	"fmt"
+	"io"
+	"sync/atomic"
+
+	"jeton/internal/system/machine"
+	"jeton/internal/text/bytesize"
+)
+
+// Use is a reason to write to the disk. As the disk fills, the uses are refused in this order.
+type Use int
+
+const (
+	// BulkFiles are backups, uploads and routine audit events. They stop early, so that they cause no other refusal.
+	BulkFiles Use = iota
+	// Changes are the log entries that can wait, and the audit events of changes.
+	Changes
+	// LastEvents are the audit events that a stopping node would otherwise lose.
+	LastEvents
+	// Snapshots may use the reserve, because they free the log's pages. They leave room for the next log entries.
+	Snapshots
+)
+
+// leaves returns how many bytes must stay free after the use. Raft writes a snapshot before it deletes an older
+// snapshot, and the state may have grown. Its log's file grows by 16 MiB at a time.
+func (u Use) leaves(snapshot uint64) uint64 {
+	return [...]uint64{
+		BulkFiles:  2*snapshot + 48<<20,
+		Changes:    2*snapshot + 32<<20,
+		LastEvents: 8 << 20,
+		Snapshots:  2 << 20,
+	}[u]
+}
+
+// Error refuses a write for the sake of the disk.
+type Error struct{ Cause, Remedy string }
+
+func (e *Error) Error() string { return e.Cause + "; " + e.Remedy }
+
+// Reserve watches the disk of one node. A nil Reserve refuses nothing.
+type Reserve struct {
+	Node    string // the node's name
+	Dir     string // path.data
+	Machine machine.Machine
+
+	snapshot atomic.Uint64
+}
+
+// SetSnapshot records the size of the newest snapshot, on which the reserve depends.
+func (r *Reserve) SetSnapshot(bytes uint64) {
+	if r != nil {
+		r.snapshot.Store(bytes)
+	}
+}
+
+// Measure measures the disk now. That takes one system call.
+func (r *Reserve) Measure() Reading { return r.measure(r.Dir) }
+
+func (r *Reserve) measure(dir string) Reading { return Reading{r.Machine.Disk(dir), r.snapshot.Load()} }
+
+// Check returns an *Error if the disk is too full for the use.
+func (r *Reserve) Check(use Use) error {
+	if r == nil {
+		return nil
+	}
+	return r.CheckWrite(use, r.Dir, 0)
+}
+
+// CheckWrite returns an *Error if a write of that size into dir would leave too little room on the disk of
+// path.data. No portable call tells whether two directories share their space, but if they do, both lack room.
+func (r *Reserve) CheckWrite(use Use, dir string, size int) error {
+	if r == nil || r.measure(dir).fits(use, size) {
+		return nil
+	}
+	if data := r.Measure(); !data.fits(use, size) {
+		return data.nearlyFull(r.Node)
+	}
+	return nil
+}
+
+// Writer returns a writer to a file in dir that calls CheckWrite before each write.
+func (r *Reserve) Writer(use Use, dir string, file io.Writer) io.Writer {
+	return checkedWriter{r, use, dir, file}
+}
+
+type checkedWriter struct {
+	reserve *Reserve
+	use     Use
+	dir     string
+	file    io.Writer
+}
+
+// Write implements io.Writer.
+func (w checkedWriter) Write(p []byte) (int, error) {
+	if err := w.reserve.CheckWrite(w.use, w.dir, len(p)); err != nil {
+		return 0, err
+	}
+	return w.file.Write(p)
+}
+
+// Reading is a measurement of a disk. The zero value is unknown.
+type Reading struct {
+	machine.Disk
+	snapshot uint64
+}
+
+// Known is also false if the file system reports -1 free blocks.
+func (d Reading) Known() bool { return d.Bytes > 0 && d.FreeBytes <= d.Bytes }
+
+func (d Reading) fits(use Use, size int) bool {
+	return !d.Known() || d.FreeBytes >= use.leaves(d.snapshot)+uint64(size)
+}
+
+// A tenth of a disk should stay free, within these bounds.
+const (
+	warningMargin   = 16 << 20 // before the first refusal
+	maxWanted       = 10 << 30
+	maxWantedInodes = 100_000
+)
+
+// wanted returns how many free bytes the disk needs to cause no warning.
+func (d Reading) wanted() uint64 {
+	return max(min(d.Bytes/10, maxWanted), BulkFiles.leaves(d.snapshot)+warningMargin)
+}
+
+func (d Reading) nearlyFull(node string) *Error {
+	size := func(bytes uint64) string { return bytesize.Rounded(int64(bytes)) }
+	return &Error{
+		Cause:  fmt.Sprintf("the disk of path.data at %s is nearly full: %s of %s is free", node, size(d.FreeBytes), size(d.Bytes)),
+		Remedy: fmt.Sprintf("free up space or enlarge the disk until %s is free", size(d.wanted())),
+	}
+}
+
+// Warning says what the node's disk lacks and what to do, or returns "".
+func (d Reading) Warning(node string) string {
+	switch {
+	case d.Known() && d.FreeBytes < d.wanted():
+		full := d.nearlyFull(node)
+		if !d.fits(Changes, 0) {
+			full.Cause += ", so the node refuses restores, imports, call statistics, and teams' new records and large changes"
+		}
+		return full.Error()
+	case d.Known() && d.FreeInodes < min(d.Inodes/10, maxWantedInodes):
+		return fmt.Sprintf("the disk of path.data at %s is nearly full: %d of %d inodes are free; delete files that you do not need, or enlarge the disk",
+			node, d.FreeInodes, d.Inodes)
+	}
+	return ""
+}
