@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"jeton/cluster/peer"
 	"jeton/internal/clustersettings"
 	"jeton/internal/system/unreachable"
 	"jeton/security"
@@ -53,7 +54,7 @@ func (n Node) state(known bool) NodeState {
 		return StateSilent
 	case n.Leader:
 		return StateLeader
-	case n.Lag > behind:
+	case n.Lag > behind, n.late:
 		return StateCatchingUp
 	case !n.Voter && !n.Replica:
 		return StateSettling
@@ -71,6 +72,10 @@ func (n Node) explainState() string {
 	}
 	if n.State == StateUncallable {
 		return n.Name + " runs, but other nodes cannot connect to it at " + n.TransportAddress + "; check its settings transport.publish_host and transport.port"
+	}
+	if n.State == StateCatchingUp && n.late {
+		return n.Name + " is catching up: it lacks changes from more than " + peer.BehindAfter.String() + " ago, and may answer 503 until it has them; " +
+			"if its lag in `jeton node list` does not shrink, check its link to the leader and its disk"
 	}
 	return n.Name + " is " + string(n.State)
 }
@@ -95,6 +100,7 @@ func (s *Service) evaluate(nodes []Node) {
 		if led && n.Answers {
 			n.Lag = int64(max(top, n.Index) - n.Index)
 		}
+		n.late = known && m.Behind && n.Lag > 0
 		n.State = n.state(known && reported)
 	}
 }

@@ -46,6 +46,8 @@ type Node struct {
 	Problem string
 	// Unreachable says why it did not answer, and what to do.
 	Unreachable string
+
+	late bool // see peer.MemberHealth.Behind
 }
 
 // NodesInfo is the answer to GET /_nodes and GET /_cat/nodes.
@@ -141,6 +143,11 @@ func (s *Service) nodes(ctx context.Context) NodesInfo {
 		info.Warnings = append(info.Warnings, warning)
 	}
 	s.evaluate(info.Nodes)
+	for _, n := range info.Nodes {
+		if n.Replica && n.late {
+			info.Warnings = append(info.Warnings, n.explainState())
+		}
+	}
 	slices.SortFunc(info.Nodes, func(a, b Node) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
 	return info
 }

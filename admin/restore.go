@@ -132,7 +132,7 @@ func (s *Service) restoredBefore(ctx context.Context, r RestoreRequest, done *fs
 }
 
 func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreRequest) (report RestoreReport, err error) {
-	body := &upload{from: r.Body, size: r.Size}
+	body := &upload{from: r.Body, size: r.Size, disk: s.disk}
 	defer body.close()
 	in, err := backup.NewReader(body)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"os"
 
 	"jeton/admin/backup"
+	"jeton/internal/diskspace"
 )
 
 // upload is a backup that is arriving.
@@ -14,6 +15,7 @@ type upload struct {
 	read  int64 // bytes so far
 	size  int64 // 0 while it is unknown
 	spool *os.File
+	disk  *diskspace.Reserve // which the spool must leave alone
 }
 
 // Read implements io.Reader.
@@ -33,7 +35,7 @@ func (u *upload) measure(dir string) (err error) {
 		return fmt.Errorf("cannot buffer the backup: %w", err)
 	}
 	_ = os.Remove(u.spool.Name()) // so that a crash leaves no hashes behind
-	rest, err := io.Copy(u.spool, io.LimitReader(u.from, backup.MaxSize+1-u.read))
+	rest, err := io.Copy(u.disk.Writer(diskspace.BulkFiles, dir, u.spool), io.LimitReader(u.from, backup.MaxSize+1-u.read))
 	if err != nil {
 		return fmt.Errorf("cannot buffer the backup: %w", err)
 	}

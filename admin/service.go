@@ -12,6 +12,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/comparison"
+	"jeton/internal/diskspace"
 	"jeton/security"
 	"jeton/security/token"
 )
@@ -41,6 +42,8 @@ type Config struct {
 	// TempDir is where a restore buffers a large backup of unknown length; "" is the
 	// system's directory for temporary files.
 	TempDir string
+	// Disk keeps that buffer from filling the disk; nil: there is always room.
+	Disk *diskspace.Reserve
 	// RequestTimeout is this node's request.timeout; with 0, no lease causes a warning.
 	RequestTimeout time.Duration
 	// MaxLevel is the highest feature level to which this node lets the cluster rise; 0 is the level of State.
@@ -63,6 +66,7 @@ type Service struct {
 	verifyFiles  func(context.Context) FileReport
 	logger       *slog.Logger
 	tempDir      string
+	disk         *diskspace.Reserve
 	timeout      time.Duration
 	maxLevel     int
 	room         func(wanted int64) int64 // see memory.Room
@@ -97,6 +101,7 @@ func New(c Config) *Service {
 		verifyFiles:  c.VerifyFiles,
 		logger:       c.Logger,
 		tempDir:      c.TempDir,
+		disk:         c.Disk,
 		timeout:      c.RequestTimeout,
 		maxLevel:     cmp.Or(c.MaxLevel, c.State.Level()),
 		room:         memory.Room,

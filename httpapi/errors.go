@@ -10,6 +10,7 @@ import (
 
 	"jeton/admin"
 	"jeton/cluster/peer"
+	"jeton/internal/diskspace"
 	"jeton/internal/fleet"
 	"jeton/security"
 	"jeton/security/account"
@@ -30,6 +31,7 @@ var errorTable = []errorRow{
 	}),
 	forSentinel(security.ErrNoLeader, unavailable("master_not_discovered_exception")),
 	forSentinel(security.ErrOverloaded, unavailable("es_rejected_execution_exception")),
+	forError(func(r *request, e *diskspace.Error) *fault { return unavailable("cluster_block_exception")(r, e) }),
 	forSentinel(security.ErrNotMember, unavailable("node_closed_exception")),
 	forError(func(_ *request, e *security.UpgradeError) *fault { return conflict(e) }),
 	forSentinel(security.ErrUpgradeFirst, func(_ *request, err error) *fault { return conflict(err) }),

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -72,8 +71,8 @@ const (
 const maxDenials = 16 << 20
 
 // openAudit opens the audit log; nil if the settings do not enable it.
-func openAudit(o Options, id string, log *slog.Logger) (auditLog, error) {
-	s := o.Settings
+func (n *Node) openAudit(id string) (auditLog, error) {
+	s := n.opts.Settings
 	coverage := filepath.Join(s.PathData, coverageDir)
 	if s.AuditEnabled == nil || !*s.AuditEnabled {
 		return nil, os.RemoveAll(coverage)
@@ -97,11 +96,12 @@ func openAudit(o Options, id string, log *slog.Logger) (auditLog, error) {
 			Kinds:    wanted & f.kinds,
 			MaxSize:  s.AuditMaxSize,
 			MaxFiles: s.AuditMaxFiles,
-			Logger:   log,
-			Room:     o.AuditRoom,
+			Logger:   n.log,
+			Room:     n.opts.AuditRoom,
 
 			CoverageDir: coverage,
 			NewNode:     errors.Is(noRaft, os.ErrNotExist),
+			CheckSpace:  n.auditSpace(i),
 		}
 		if i == denialsFile {
 			options.Dir, options.CoverageDir = filepath.Join(s.PathData, denialsDir), ""

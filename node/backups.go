@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"jeton/admin/backup"
+	"jeton/internal/diskspace"
 	"jeton/internal/system/localfile"
 	"jeton/node/settings"
 	"jeton/security/token"
@@ -47,12 +49,22 @@ type backupStats struct {
 	failures uint64        // since the start
 	size     int64         // of the newest one, in bytes; 0: not known since the start
 	took     time.Duration // likewise
+	noRoom   bool          // the latest attempt would have taken the disk's reserve
 }
 
 func (b *backups) read() backupStats {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.stats
+}
+
+// warning says that scheduled backups fail for lack of space, or returns "".
+func (b *backups) warning() string {
+	if !b.read().noRoom {
+		return ""
+	}
+	return "scheduled backups fail at " + b.n.Name() + ": another backup would leave too little room on the disk of path.data; " +
+		"enlarge the disk, move old backups off it and lower backup.keep, or set backup.path to another disk"
 }
 
 // keep makes backups until the node stops. The interval starts at the end of the previous
@@ -85,6 +97,7 @@ func (b *backups) one(ctx context.Context) bool {
 	name, size, err := b.write(ctx, s)
 	sizeErr := backup.CheckSize(size)
 	b.mu.Lock()
+	_, b.stats.noRoom = errors.AsType[*diskspace.Error](err)
 	if err == nil && sizeErr == nil {
 		b.stats.last, b.stats.size, b.stats.took = began, size, time.Since(began)
 	} else {
@@ -125,7 +138,7 @@ func (b *backups) write(ctx context.Context, s settings.Settings) (path string, 
 	stamp := time.UnixMilli(made.Made).UTC().Format(backupNameTime)
 	path = filepath.Join(backupDir(s), fmt.Sprintf(backupName, stamp, made.State.Index()))
 	_, size, err = backup.WriteFile(path, false, func(w io.Writer) error {
-		_, err := made.WriteTo(w)
+		_, err := made.WriteTo(b.n.reserve.Writer(diskspace.BulkFiles, backupDir(s), w))
 		return err
 	})
 	return path, size, err

@@ -28,6 +28,7 @@ import (
 	"jeton/fsm"
 	"jeton/httpapi"
 	"jeton/internal/clustersettings"
+	"jeton/internal/diskspace"
 	"jeton/internal/lending"
 	"jeton/internal/overload"
 	"jeton/internal/system/machine"
@@ -49,7 +50,7 @@ func measured() *metrics {
 			holders:   []prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/web/host1", "192.0.2.1:50001", "192.0.2.2:50002")},
 			settings:  clustersettings.Auth{Consistency: clustersettings.Quorum, Lease: 5 * time.Second},
 			guards:    lending.Status{Sessions: []lending.Session{{HasLease: true}, {}}, Delays: 151},
-			disk:      diskSpace{Disk: machine.Disk{Bytes: 172, FreeBytes: 171}},
+			disk:      diskspace.Reading{Disk: machine.Disk{Bytes: 172, FreeBytes: 171}},
 			lateness:  overload.Lateness{Recent: 181 * time.Millisecond, Stalled: 182 * time.Second},
 			shed:      [overload.NumClasses]uint64{183, 184, 185, 186, 187, 188},
 			open:      true,

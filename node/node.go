@@ -28,6 +28,7 @@ import (
 	"jeton/httpapi"
 	"jeton/internal/clocks"
 	"jeton/internal/comparison"
+	"jeton/internal/diskspace"
 	"jeton/internal/oidc"
 	"jeton/internal/overload"
 	"jeton/internal/system/dnscache"
@@ -108,7 +109,8 @@ type Node struct {
 	contacts contacts // with other clusters
 	rejoined bool     // it was a member before this start
 
-	disk atomic.Pointer[diskSpace] // nil until it has been measured
+	reserve *diskspace.Reserve
+	disk    atomic.Pointer[diskspace.Reading] // nil until it has been measured
 
 	supervisor *supervisor
 	replaced   atomic.Bool // this run has found damage, and another takes its place
@@ -207,7 +209,8 @@ func (n *Node) start(ctx context.Context) error {
 	n.certs.now, n.adapter.clock = n.clock.Now, n.clock
 	n.log.Info("other nodes and clients connect to this node at its published addresses",
 		"transport", n.adapter.self.TransportAddress, "http", published, "not_published", settings.OtherAddresses(s.TransportPublish(), s.HTTPPublish()))
-	if n.audit, err = openAudit(n.opts, id, n.log); err != nil {
+	n.reserve = &diskspace.Reserve{Node: s.NodeName, Dir: s.PathData, Machine: n.opts.Machine}
+	if n.audit, err = n.openAudit(id); err != nil {
 		return errors.Join(err, peers.Close())
 	}
 	if err := n.openServices(); err != nil {
@@ -297,6 +300,8 @@ func (n *Node) openServices() error {
 		Lending:         n.lending(),
 		Now:             n.clock.Now,
 		Bounds:          n.clock,
+		Disk:            n.reserve,
+		SnapshotOverdue: n.adapter.snapshotOverdue,
 		Logger:          n.log,
 	})
 	if err != nil {
@@ -312,6 +317,7 @@ func (n *Node) openServices() error {
 		NewCA:           newCA,
 		MaxLevel:        n.maxLevel(),
 		TempDir:         s.PathData,
+		Disk:            n.reserve,
 		RequestTimeout:  s.RequestTimeout,
 		Now:             n.clock.Now,
 		Reached:         n.clock.Reached,
@@ -370,6 +376,7 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 		Repairs:     repairs{n.adapter},
 		Cured:       n.cured,
 		Installing:  n.comparer.Installing,
+		Disk:        n.reserve,
 
 		OtherCluster: n.metOtherCluster,
 	})

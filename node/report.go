@@ -10,7 +10,7 @@ import (
 // report is what this node tells the others about itself.
 func (n *Node) report() admin.NodeReport {
 	r := admin.NodeReport{ClockOffset: n.clock.Offset(), Settings: n.opts.Settings.MustAgree(), Integrity: n.integrityProblem()}
-	warnings := []string{n.clock.Hold(n.Name()), n.bootstrapLeftOn(), n.diskSpace().warning(n.Name()), n.repairWarning(), n.latenessWarning(), n.levelWarning()}
+	warnings := []string{n.clock.Hold(n.Name()), n.bootstrapLeftOn(), n.diskSpace().Warning(n.Name()), n.backups.warning(), n.repairWarning(), n.latenessWarning(), n.levelWarning()}
 	// A node that bootstraps again is alone. A larger cluster stays green, so that an
 	// unauthenticated client cannot hold up a rolling restart.
 	if len(n.adapter.Members()) == 1 {

@@ -10,6 +10,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/budget"
 	"jeton/security/account"
 )
 
@@ -121,7 +122,7 @@ func (p *proposer) endUnboundTokens(ctx context.Context, c fsm.Command, code fsm
 		}
 		// The caller is not checked again: it may just have changed its own password.
 		all := &fsm.InvalidateOAuthTokens{Username: name, Realm: realm, By: rand.Text(), Now: now.UnixMilli()}
-		if _, _, err := p.carryOut(ctx, peer.AnyTerm, all, nil, nil); err != nil {
+		if _, _, err := p.carryOut(ctx, peer.AnyTerm, all, nil, budget.Change{}, nil); err != nil {
 			return fmt.Errorf("%w: the password was changed, but older access tokens may still be valid: %s", ErrOutcomeUnknown, err.Error())
 		}
 		break

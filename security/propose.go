@@ -56,6 +56,7 @@ type proposer struct {
 	acknowledged *atomic.Uint64
 	// creatingRoots lets one request at a time propose the first root secret.
 	creatingRoots *semaphore.Weighted
+	space         *logSpace
 }
 
 func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (code fsm.Code, again bool, err error) {
@@ -75,7 +76,7 @@ func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (cod
 			return "", false, err
 		}
 		before := p.state.Current()
-		code, again, err = p.carryOut(ctx, term, c, guard, see)
+		code, again, err = p.carryOut(ctx, term, c, guard, change, see)
 		switch {
 		case (code == fsm.Outdated || code == fsm.OverBudget) && again:
 			code, err = "", ErrOutcomeUnknown
@@ -134,7 +135,7 @@ func (p *proposer) authorizeAgain(ctx context.Context) (guard *fsm.Guard, change
 }
 
 // carryOut commits a command. see, if not nil, gets the state to which it is applied.
-func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, guard *fsm.Guard, see func(*fsm.State)) (code fsm.Code, again bool, err error) {
+func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, guard *fsm.Guard, change budget.Change, see func(*fsm.State)) (code fsm.Code, again bool, err error) {
 	needed := fsm.LevelOf(c)
 	if guard != nil {
 		needed = max(needed, fsm.GuardLevel)
@@ -159,7 +160,7 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 				}
 			})()
 		}
-		confirmation, err := p.commit(ctx, term, c, entry)
+		confirmation, err := p.commit(ctx, term, c, change, entry)
 		if err != nil {
 			if again {
 				err = ErrOutcomeUnknown
@@ -188,7 +189,17 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 
 // commit commits the entry. One that revokes something also waits until no member
 // can still accept what was revoked.
-func (p *proposer) commit(ctx context.Context, term uint64, c fsm.Command, entry []byte) (peer.Confirmation, error) {
+func (p *proposer) commit(ctx context.Context, term uint64, c fsm.Command, change budget.Change, entry []byte) (peer.Confirmation, error) {
+	large := len(entry) > largeEntry && storedByTeam(c, change)
+	if large {
+		if p.space.inFlight.Acquire(ctx, int64(len(entry))) != nil {
+			return peer.Confirmation{}, ErrOverloaded
+		}
+		defer p.space.inFlight.Release(int64(len(entry)))
+	}
+	if err := p.space.check(c, change, large); err != nil {
+		return peer.Confirmation{}, err
+	}
 	if !fsm.Revokes(c) {
 		return peer.Confirmation{}, p.log.Commit(ctx, term, entry)
 	}

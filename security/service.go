@@ -12,6 +12,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/diskspace"
 	"jeton/internal/filecompare"
 	jetonfleet "jeton/internal/fleet"
 	"jeton/internal/freshness"
@@ -35,7 +36,7 @@ import (
 	"jeton/security/userfile"
 )
 
-// Config is what a Service needs; all fields but ServesTLS, DefaultIssuer, Auditor, Lending, Bounds and Logger are required.
+// Config is what a Service needs; all fields but ServesTLS, DefaultIssuer, Auditor, Lending, Bounds, Disk, SnapshotOverdue and Logger are required.
 type Config struct {
 	Log   Log
 	Peers Peers
@@ -67,6 +68,10 @@ type Config struct {
 	Now     func() time.Time
 	// Bounds limit what Now may cause for good; nil believes it.
 	Bounds TimeBounds
+	// Disk refuses the changes that can wait while the disk is nearly full; nil refuses none.
+	Disk *diskspace.Reserve
+	// SnapshotOverdue reports whether the log grows faster than snapshots shorten it; nil: it never does.
+	SnapshotOverdue func() bool
 	// Logger says what Purge has deleted.
 	Logger *slog.Logger
 }
@@ -153,7 +158,7 @@ func New(c Config) (*Service, error) {
 		Unreported: s.noteUnreported,
 	})
 	s.guardUses = newGuardUses(s.audit, c.Lending.HasLent)
-	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory, new(atomic.Uint64), semaphore.NewWeighted(1)}
+	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory, new(atomic.Uint64), semaphore.NewWeighted(1), newLogSpace(c)}
 	s.outages = outage.New(outage.Config{
 		Node: sync.OnceValue(func() string { return c.Peers.Self().ID }), State: c.State, Permit: s.replica.Permit,
 		Propose: s.proposeOutages, Lender: s.lender, Now: c.Now, Reached: c.Bounds.Reached, Logger: s.logger,

@@ -23,6 +23,9 @@ type Options struct {
 	// without a log. If it is "", a search reports no gaps at the log's beginning.
 	CoverageDir string
 	NewNode     bool // the node has never run, so it has missed no events
+	// CheckSpace returns an error if that many bytes must not be written into the directory now. The events then
+	// wait in the queue. If it is nil, the log writes until the disk is full.
+	CheckSpace func(dir string, size int) error
 
 	Room  int           // capacity of the queue, in events; 0: 8192
 	Retry time.Duration // between attempts to write; 0: a second
@@ -58,7 +61,7 @@ type Log struct {
 
 	queued, written, dropped, failures atomic.Uint64
 	writing                            atomic.Int64 // taken from the queue, and not yet written
-	failing                            bool         // used only by the writer: the last attempt failed
+	failing                            atomic.Bool  // the last attempt failed
 }
 
 // Open opens the log and appends to an existing file. It fails if the directory is not
@@ -75,7 +78,7 @@ func Open(o Options) (*Log, error) {
 	}
 	l := &Log{
 		o: o, queue: newQueue(o.Room),
-		out:  &output{dir: o.Dir, name: o.Name, maxSize: o.MaxSize, maxFiles: o.MaxFiles, open: o.open},
+		out:  &output{dir: o.Dir, name: o.Name, maxSize: o.MaxSize, maxFiles: o.MaxFiles, open: o.open, checkSpace: o.CheckSpace},
 		stop: make(chan struct{}), giveUp: make(chan struct{}), done: make(chan struct{}),
 	}
 	if err := l.out.tryOpen(); err != nil {
@@ -107,9 +110,9 @@ func (l *Log) Record(e Event) {
 	}
 }
 
-// Drain waits until the events that were recorded before are written, or ctx ends.
+// Drain waits until the events that were recorded before are written, a write fails, or ctx ends.
 func (l *Log) Drain(ctx context.Context) {
-	for queued := l.queued.Load(); l.written.Load() < queued && ctx.Err() == nil; {
+	for queued := l.queued.Load(); l.written.Load() < queued && !l.failing.Load() && ctx.Err() == nil; {
 		time.Sleep(time.Millisecond)
 	}
 }
@@ -224,13 +227,13 @@ func (l *Log) note(err error) {
 	switch {
 	case err != nil:
 		l.failures.Add(1)
-		if !l.failing {
+		if !l.failing.Load() {
 			l.o.Logger.Error("cannot write the audit log; events are queued, and dropped when the queue is full", "error", err)
 		}
-	case l.failing:
+	case l.failing.Load():
 		l.o.Logger.Info("the audit log can be written again")
 	}
-	l.failing = err != nil
+	l.failing.Store(err != nil)
 }
 
 // opener opens a file for appending and returns its info.

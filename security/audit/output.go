@@ -24,10 +24,11 @@ type file interface {
 
 // output is the current file and the rolled-over ones. Only the writer uses it.
 type output struct {
-	dir, name string
-	maxSize   int64
-	maxFiles  int
-	open      opener
+	dir, name  string
+	maxSize    int64
+	maxFiles   int
+	open       opener
+	checkSpace func(dir string, size int) error // may be nil
 
 	file file        // nil: it must be opened
 	info fs.FileInfo // of the open file
@@ -104,6 +105,9 @@ func endsWithLine(path string, size int64) bool {
 // file. If rest is empty, the lines were written in spite of the error.
 func (o *output) write(lines []byte) (rest []byte, err error) {
 	rolling, err := o.prepare(int64(len(lines)))
+	if err == nil && o.checkSpace != nil && o.regular() {
+		err = o.checkSpace(o.dir, len(lines))
+	}
 	if err != nil {
 		return lines, err
 	}

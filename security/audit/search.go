@@ -37,6 +37,9 @@ func (l *Log) Search(ctx context.Context, q Query) (Found, error) {
 	}
 	found, err := l.searchFiles(ctx, q)
 	found.Gaps = append(found.Gaps, l.gaps(q)...) // last, because files may be deleted during the search
+	if l.failing.Load() && l.Stats().Queued > 0 {
+		found.Gaps = append(found.Gaps, Gap{Cause: Dropped, Before: time.Now()})
+	}
 	return found, err
 }
 
