@@ -14,6 +14,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/budget"
+	"jeton/internal/person"
 	"jeton/security/service"
 )
 
@@ -338,5 +339,31 @@ func TestAPlanForTheLargestServiceSaysMayInsteadOfComparingEverything(t *testing
 	losses := s.report().ServiceChange("shop/orders", below("/a"), below("/b"), hidden).Losses
 	if n := strings.Count(fmt.Sprint(losses), "may be refused"); n != callers {
 		t.Errorf("%d callers may be refused", n)
+	}
+}
+
+func TestCallsWithLongNamesAreAllRecorded(t *testing.T) {
+	long := func(i int) string { return fmt.Sprintf("%0128d/%0128d", i, i) }
+	for name, key := range map[string]fsm.CallKey{
+		"refused token": {
+			Account: long(0), TokenName: strings.Repeat("t", 256), Reason: "expired", Method: "PROPPATCH",
+			Path: "/weather-forecasts", Address: "2001:1db8:1111:2222:3333:4444:5555:6666",
+		},
+		"percent-encoded name": {Account: person.Principal(strings.Repeat("я", 128), strings.Repeat("0", 20)), Rule: "staff"},
+		"JSON-escaped name":    {Account: person.Principal(strings.Repeat("&", 256), strings.Repeat("0", 20)), Rule: "staff"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, c := withCounter(t)
+			s.do(&fsm.RaiseLevel{Level: fsm.Level})
+			for i := range maxBatch {
+				c.Count(s.service(long(i)), key, noon)
+			}
+			s.flush(c)
+			for i := range maxBatch {
+				if rows := s.Current().CallsBy(long(i), key.Account); len(rows) != 1 {
+					t.Fatalf("service %d has %d rows", i, len(rows))
+				}
+			}
+		})
 	}
 }

@@ -17,8 +17,9 @@ import (
 	"jeton/security/service"
 )
 
-// maxBatch limits the counts in one log entry. That many fit even with the longest names.
-const maxBatch = 1000
+// maxBatch and maxBatchBytes limit the counts in one log entry. A batch above fsm.MaxEntry would be retried
+// forever, and block all later batches.
+const maxBatch, maxBatchBytes = 1000, fsm.MaxEntry / 2
 
 // Counter has the calls that this node has not replicated yet.
 type Counter struct {
@@ -170,11 +171,22 @@ func Prune(ctx context.Context, state *fsm.State, now time.Time, propose Propose
 // such as "shop/ bank/", or empty for all calls. After an error, the next Flush repeats the same batch.
 func (c *Counter) Flush(ctx context.Context, node, scope string, propose Propose) error {
 	// Even without pending calls, this waits for the batch that another Flush may have taken them into.
-	for kinds := c.list(scope); ; kinds = kinds[maxBatch:] {
-		if err := c.flushBatch(ctx, node, kinds[:min(len(kinds), maxBatch)], propose); err != nil || len(kinds) <= maxBatch {
+	for kinds := c.list(scope); ; {
+		n := batchLength(kinds)
+		if err := c.flushBatch(ctx, node, kinds[:n], propose); err != nil || n == len(kinds) {
 			return err
 		}
+		kinds = kinds[n:]
 	}
+}
+
+// batchLength returns how many of the kinds go into the next batch.
+func batchLength(kinds []kind) (n int) {
+	for bytes := 0; n < min(len(kinds), maxBatch) && bytes < maxBatchBytes; n++ {
+		// An SSO user's name can contain ampersands, which JSON escapes.
+		bytes += int(kinds[n].size()) + len(`\u0026`)*strings.Count(kinds[n].Account, "&")
+	}
+	return n
 }
 
 // flushBatch takes a turn for each batch, so that a short Flush does not wait for the end of a long one.
