@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// upkeepTime bounds one run of the upkeep.
+// upkeepTime bounds each step of the upkeep separately, so that slow statistics cannot prevent the purge.
 const upkeepTime = 10 * time.Second
 
 // keepTokens records when tokens were last used, counts those that expire soon and, on the leader,
@@ -26,14 +26,14 @@ func (n *Node) keepTokens() {
 }
 
 func (n *Node) upkeep(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, upkeepTime)
-	defer cancel()
 	n.recordUses(ctx, upkeepTime)
 	n.recordCalls(ctx, upkeepTime)
 	n.adapter.holders.Store(new(findSecondHolders(n.state.Current(), n.clock.Now())))
 	n.adapter.expiring.Store(new(countExpiring(n.state.Current(), n.clock.Now())))
 	n.adapter.unrenewed.Store(new(findUnrenewed(n.state.Current(), n.clock.Now())))
 	n.adapter.unprotected.Store(countUnprotected(n.state.Current(), n.adapter.unprotected.Load()))
+	ctx, cancel := context.WithTimeout(ctx, upkeepTime)
+	defer cancel()
 	if n.Leads() {
 		if err := n.admin.DropAbandonedRestore(ctx); err != nil {
 			n.log.Debug("cannot delete what a restore has left behind; trying again later", "error", err)

@@ -195,3 +195,36 @@ func TestExpiredTokensArePurgedByTheLeader(t *testing.T) {
 		story.PairOf(t, n.Do(http.MethodPost, story.OAuth, story.RefreshGrant(refreshable.Refresh)))
 	})
 }
+
+func TestExpiredTokensArePurgedAlthoughRecordingUsesTimesOut(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		const interval = 2 * time.Minute
+		firstUpkeep := time.Now().Add(interval)
+		c := nodetest.StartWith(t, 3, nodetest.Options{
+			Settings: []string{story.TokenServiceOn, "xpack.security.authc.token.timeout=1s"},
+			Gates:    true,
+			Tune:     func(_ string, o *node.Options) { o.UpkeepInterval, o.Timing.Heartbeat = interval, 8*time.Second },
+		})
+		leader := c.Leader()
+		expired := story.PairOf(t, story.Must(t, leader, http.MethodPost, story.OAuth, `{"grant_type":"client_credentials"}`))
+		story.Must(t, leader, http.MethodPut, account, `{"roles":["viewer"]}`)
+		// The uses of these tokens need six log entries, each of which takes two seconds below.
+		for i := range 350 {
+			created := story.Must(t, leader, http.MethodPost, fmt.Sprint(account, "/credential/token/t", i), fmt.Sprintf(`{"metadata":{"notes":"%016000d"}}`, 0))
+			story.Must(t, leader, http.MethodGet, story.WhoAmI, "", nodetest.Bearer(story.BearerOf(t, created)))
+		}
+		time.Sleep(time.Until(firstUpkeep) - time.Second)
+		for _, n := range c.Nodes {
+			n.Delay(2 * time.Second)
+		}
+		time.Sleep(interval / 2)
+		for _, n := range c.Nodes {
+			n.Delay(0)
+		}
+		if a := leader.Do(http.MethodDelete, story.OAuth, `{"token":"`+expired.Access+`"}`); a.Status != http.StatusNotFound {
+			t.Errorf("the expired token is still stored: status %d %s", a.Status, a.Body)
+		}
+	})
+}
