@@ -11,6 +11,8 @@ import (
 const (
 	// maxLoans bounds the memory of a Guard. Beyond it, a new loan replaces a random one.
 	maxLoans = 30_000
+	// maxLoanBytes also bounds the loans, because a caller can have a thousand roles.
+	maxLoanBytes = 32 << 20
 	// idleLoan is how long an unused loan is kept. Each one makes a revocation wait for this Guard.
 	idleLoan = 10 * time.Minute
 	// reportEvery is how often the uses of loans are reported. maxUses fit into one request.
@@ -39,6 +41,7 @@ type session struct {
 	public       *cachedDecision // for requests without a caller
 	byCredential map[credentialKey]*cachedDecision
 	byLoan       map[uint64]*cachedDecision
+	loanBytes    int // the sum of the sizes in byLoan
 
 	// What the node has not been told yet.
 	released []uint64
@@ -64,6 +67,17 @@ type cachedDecision struct {
 	origin        *cachedDecision // in the previous fallback, if it was migrated from there
 	used          time.Duration
 	uses          []uint64 // not reported yet, for each of Rules; nil: there are none
+}
+
+// size returns the bytes of the fields that vary in length. d may be nil.
+func (d *cachedDecision) size() (bytes int) {
+	if d == nil {
+		return 0
+	}
+	for _, value := range d.identity {
+		bytes += len(value)
+	}
+	return bytes + len(d.Basis) + 8*len(d.Rules)
 }
 
 // credentialKey is the hash of a credential, so that no secret stays in memory.
@@ -191,12 +205,13 @@ func (s *session) keep(d *cachedDecision, asked time.Duration) bool {
 		return false
 	}
 	for _, other := range s.byLoan {
-		if len(s.byLoan) < maxLoans {
+		if len(s.byLoan) < maxLoans && s.loanBytes+d.size() <= maxLoanBytes {
 			break
 		}
 		s.release(other)
 	}
 	d.session, d.used, d.expires, d.ends = s, asked, after(asked, d.Expires), after(asked, d.Ends)
+	s.loanBytes += d.size() - s.byLoan[d.Loan].size()
 	s.byLoan[d.Loan] = d
 	return true
 }
@@ -222,12 +237,14 @@ func (s *session) cache(d *cachedDecision, key credentialKey) {
 // in progress may add to it.
 func (s *session) forgetLoans() {
 	s.byCredential, s.byLoan = map[credentialKey]*cachedDecision{}, map[uint64]*cachedDecision{}
+	s.loanBytes = 0
 }
 
 // drop forgets a loan. The requests that it has admitted are checked again.
 func (s *session) drop(d *cachedDecision) {
 	d.session = nil
 	s.takeUses(d) // the node is about to forget the loan
+	s.loanBytes -= s.byLoan[d.Loan].size()
 	delete(s.byLoan, d.Loan)
 	if s.byCredential[d.key] == d {
 		delete(s.byCredential, d.key)
