@@ -39,3 +39,25 @@ func TestTheRoleCacheKeepsAllRolesAndDropsReplacedOnes(t *testing.T) {
 		t.Error("the first role was parsed again")
 	}
 }
+
+func TestLargeRolesLeaveTheCacheOnceTheyAreReplacedOrDeleted(t *testing.T) {
+	machine, cache := fsm.New(), new(Cache)
+	for i := range 100 {
+		servicetest.Apply(t, machine, &fsm.PutRole{Role: fsm.Role{Name: fmt.Sprint("small", i), Descriptor: []byte(`{}`)}})
+	}
+	large := fmt.Appendf(nil, `{"metadata":{"notes":"%0500000d"}}`, 0)
+	for i := range 12 {
+		name := fmt.Sprint("large", i/2)
+		servicetest.Apply(t, machine, &fsm.PutRole{Role: fsm.Role{Name: name, Descriptor: large}})
+		role, _ := machine.Current().Role(name)
+		if _, ok := cache.Descriptor(machine.Current(), role); !ok {
+			t.Fatal("the role cannot be parsed")
+		}
+		if i%2 == 1 {
+			servicetest.Apply(t, machine, &fsm.DeleteRole{Name: name})
+		}
+	}
+	if n := len(cache.known); n > 4 {
+		t.Errorf("%d outdated roles of 500 kB are cached", n)
+	}
+}
