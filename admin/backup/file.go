@@ -7,7 +7,9 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"regexp"
 	"syscall"
+	"time"
 
 	"jeton/internal/system/localfile"
 )
@@ -41,6 +43,7 @@ func WriteFile(path string, replace bool, fill func(io.Writer) error) (meta Meta
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return Meta{}, 0, fmt.Errorf("%s is not a regular file, and is not replaced", path)
 	}
+	removeAbandoned(filepath.Dir(path))
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*.tmp") // exclusive, 0600, random
 	if err != nil {
 		return Meta{}, 0, err
@@ -57,6 +60,38 @@ func WriteFile(path string, replace bool, fill func(io.Writer) error) (meta Meta
 		return Meta{}, 0, err
 	}
 	return meta, size, publish(f.Name(), path, replace)
+}
+
+// abandonedAfter is much longer than a running save leaves its file unmodified.
+const abandonedAfter = time.Hour
+
+var temporaryName = regexp.MustCompile(`^\..+\.\d+\.tmp$`)
+
+// removeAbandoned removes the temporary files of killed saves, whatever their targets were, because scripts put
+// the date into a backup's name. It ignores errors, which must not prevent a backup.
+func removeAbandoned(dir string) {
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		if !e.Type().IsRegular() || !temporaryName.MatchString(e.Name()) {
+			continue
+		}
+		path := filepath.Join(dir, e.Name())
+		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > abandonedAfter && hasHeader(path) {
+			_ = os.Remove(path)
+		}
+	}
+}
+
+// hasHeader reports whether the file begins like a backup.
+func hasHeader(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	start := make([]byte, len(header))
+	_, err = io.ReadFull(f, start)
+	return err == nil && string(start) == header
 }
 
 // readBack flushes the file to the disk and checks its content.
