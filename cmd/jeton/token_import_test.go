@@ -192,3 +192,22 @@ func TestAListOfUnusedTokensNamesTheNodesThatItMisses(t *testing.T) {
 		}
 	})
 }
+
+func TestKeysWithManyRolesAreImportedInSmallerBatches(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o := operator{t: t}.at(nodetest.Start(t, 1).Nodes[0])
+		o.must("account", "create", "shop/api")
+		var roles []string
+		for i := range 80 {
+			roles = append(roles, fmt.Sprint("orders-reader-in-region-", i))
+		}
+		rows := []string{"account,name,value,roles"}
+		for i := range 500 {
+			rows = append(rows, fmt.Sprintf("shop/api,k%d,sk_old_4f9a1c0b7d2e83a65b_%d,%q", i, i, strings.Join(roles, ",")))
+		}
+		if got := o.must("token", "import", savedAs(t, strings.Join(rows, "\n"))); !strings.HasPrefix(got, "500 imported") {
+			t.Error(got)
+		}
+	})
+}

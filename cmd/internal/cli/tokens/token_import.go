@@ -2,6 +2,7 @@ package tokens
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
@@ -18,6 +19,8 @@ import (
 const (
 	maxKeyFile       = 64 << 20
 	maxShownMistakes = 50
+	// maxBatchBytes limits the keys of one request. Their log entry is larger, and must stay below 1 MiB.
+	maxBatchBytes = 256 << 10
 )
 
 func tokenImportCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
@@ -149,8 +152,8 @@ func noteRows(p *cli.Program, prefix string, rest []keyfile.RowError) {
 // importKeys sends the rows in batches, and sums up the results, also of those before an error.
 // The index of a warning is one in rows.
 func importKeys(ctx context.Context, c *cli.Client, rows []keyfile.Row, r jetonclient.ImportRequest) (sum jetonclient.ImportResult, mistakes []keyfile.RowError, err error) {
-	for start := 0; start < len(rows) && len(mistakes) < keyfile.MaxErrors; start += keyfile.MaxBatch {
-		batch := rows[start:min(start+keyfile.MaxBatch, len(rows))]
+	for start := 0; start < len(rows) && len(mistakes) < keyfile.MaxErrors; start += len(r.Keys) {
+		batch := firstBatch(rows[start:])
 		r.Keys = make([]jetonclient.ImportKey, len(batch))
 		for i, row := range batch {
 			r.Keys[i] = jetonclient.ImportKey(row.Key)
@@ -176,6 +179,18 @@ func importKeys(ctx context.Context, c *cli.Client, rows []keyfile.Row, r jetonc
 		sum.Retired += result.Retired
 	}
 	return sum, mistakes, nil
+}
+
+// firstBatch returns as many rows as fit into one request, and at least one row.
+func firstBatch(rows []keyfile.Row) []keyfile.Row {
+	size := 0
+	for i, row := range rows {
+		encoded, _ := json.Marshal(row.Key) // strings and a number cannot fail
+		if size += len(encoded); i == keyfile.MaxBatch || i > 0 && size > maxBatchBytes {
+			return rows[:i]
+		}
+	}
+	return rows
 }
 
 // refusesRoles reports whether a node that has refused keys with roles accepts one of them without.
