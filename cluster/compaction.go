@@ -14,6 +14,7 @@ func (c *Cluster) compact() {
 	log := watchedLog{LogStore: c.store.Log, disk: &c.disk}
 	first, err := log.FirstIndex()
 	if oldest := c.oldestNeeded(); err == nil && first > 0 && first < oldest {
+		c.log.Debug("compacting logs", "from", first, "to", oldest-1)
 		err = log.DeleteRange(first, oldest-1)
 	}
 	if err != nil && c.ctx.Err() == nil {
@@ -29,6 +30,8 @@ func (c *Cluster) oldestNeeded() uint64 {
 	index, wanted, room := newest.Index, previous.Index, 2*int64(c.logBudget())
 	if c.timing.TrailingLogs > 0 {
 		wanted = index - min(index, c.timing.TrailingLogs-1)
+	} else if c.lowDisk() {
+		wanted = 0 // snapshots are then so frequent that a slow member's transfer outlasts several
 	}
 	for entry := new(raft.Log); index > wanted && c.store.Log.GetLog(index-1, entry) == nil; index-- {
 		if room -= int64(len(entry.Data)); room < 0 {

@@ -162,7 +162,8 @@ func TestInstallingASnapshotEndsTheLease(t *testing.T) {
 		others[0].commit(command{ID: fmt.Sprint("during the partition ", i)})
 	}
 	tm.eventually("a snapshot", func() bool {
-		return tm.leaderOf(others...).journal.Count("compacting logs") > 0
+		first, _ := tm.leaderOf(others...).store.Log.FirstIndex()
+		return first > far.raft.LastIndex()+1
 	})
 	before := far.Permit()
 	if !before.Lease {

@@ -33,7 +33,7 @@ type proposal struct {
 }
 
 // maxShared bounds the entries of a message with more than one, in bytes.
-const maxShared = 1 << 20
+const maxShared = maxPiece
 
 // Clients that were answered together often send their next changes at once. Those would just miss
 // the next message, and the clients would take turns in two groups, each with its own syncs. So

@@ -21,6 +21,8 @@ type gate struct {
 
 	mu      sync.Mutex
 	shut    bool
+	rate    int       // of what is sent to the node, in bytes per second; 0 is no limit
+	free    time.Time // when the link has carried all that it was given
 	conns   map[net.Conn]bool
 	serving sync.WaitGroup
 }
@@ -125,8 +127,27 @@ type delayed struct {
 
 func (d delayed) Read(p []byte) (int, error) {
 	n, err := d.from.Read(p)
-	time.Sleep(time.Duration(d.gate.delay.Load()))
+	time.Sleep(time.Duration(d.gate.delay.Load()) + d.gate.transmit(n))
 	return n, err
+}
+
+// transmit returns how long that many bytes take on the link, which all connections share.
+func (g *gate) transmit(bytes int) time.Duration {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.rate == 0 {
+		return 0
+	}
+	wait := max(0, time.Until(g.free)) + time.Duration(bytes)*time.Second/time.Duration(g.rate)
+	g.free = time.Now().Add(wait)
+	return wait
+}
+
+// Throttle limits what the other nodes send to this node, in bits per second. The node must have a gate.
+func (n *Node) Throttle(rate int) {
+	n.gate.mu.Lock()
+	defer n.gate.mu.Unlock()
+	n.gate.rate = rate / 8
 }
 
 // Delay slows down every call of another node to this one, so that clients' requests overtake it.

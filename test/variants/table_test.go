@@ -242,6 +242,9 @@ var variants = []variant{
 	{"an entry that was sent early counts before the follower has answered", "deposed", []change{
 		{"cluster/early.go", "<-a.done\n\t\t*resp, err = a.response, a.err", "resp.Success = true"},
 	}},
+	{"a large message is trimmed to its first piece", "crashes", []change{
+		{"cluster/pieces.go", "endOf(&piece), rest[n:]", "endOf(&piece), nil"},
+	}},
 	{"a follower takes its own entries for the leader's", "deposed", []change{
 		{"cluster/commits.go", "cs.committed.Term != cs.newest.Term || ", ""},
 	}},

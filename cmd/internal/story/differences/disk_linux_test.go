@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	system "jeton/internal/system/machine"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
 )
@@ -68,5 +69,30 @@ func TestANodeWarnsBeforeARealDiskIsFull(t *testing.T) {
 			}
 		}
 		w.prints(n, "status", "of 200 inodes are free")
+	})
+}
+
+func TestASnapshotThatFillsTheDiskGivesItsSpaceBack(t *testing.T) {
+	t.Parallel()
+	disk := os.Getenv(smallDiskVariable)
+	if disk == "" {
+		rerunInMountNamespace(t)
+		return
+	}
+	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=40m"); err != nil {
+		t.Skipf("nothing can be mounted here: %v", err)
+	}
+	testkit.Virtual(t, func(t *testing.T) { // so the node believes that its disk has room
+		w := start(t, 1, func(_ string, o *node.Options) { o.Settings.PathData = filepath.Join(disk, "data") })
+		free := func() uint64 { return system.Machine{}.Disk(disk).FreeBytes }
+		w.storeLargestRoles(3)
+		if err := os.WriteFile(filepath.Join(disk, "ballast"), make([]byte, free()-2*mib), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		w.Nodes[0].Stop()
+		w.logs(w.Nodes[0], "no snapshot was written before the stop")
+		if free() < mib {
+			t.Errorf("only %d bytes of 2 MiB are still free", free())
+		}
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -125,17 +124,10 @@ func TestADiskNeedsRoomForTheNextSnapshots(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		w, setDisk := startWithDisk(t, 1)
 		n := w.Nodes[0]
-		setDisk(system.Disk{Bytes: gib, FreeBytes: 150 * mib})
+		setDisk(system.Disk{Bytes: 500 * mib, FreeBytes: 65 * mib})
 		w.measures(n, "jeton_disk_low", 0, 0)
 
-		// Padding a real snapshot is quicker than creating a million tokens. A newer snapshot may
-		// replace it, so each attempt pads again.
-		w.says("the status", func() string {
-			snapshots, _ := filepath.Glob(filepath.Join(story.DataDir(n), "raft", "snapshots", "*[0-9]", "state.bin"))
-			for _, snapshot := range snapshots {
-				_ = os.Truncate(snapshot, 100*mib)
-			}
-			return w.command(n, "", "status")
-		}, "150mb of 1gb is free", "until 200mb is free")
+		story.Must(t, n, http.MethodPut, "/_security/role/large", story.RoleOfSize(1_000_000))
+		w.prints(n, "status", "65mb of 500mb is free", "until 65.9mb is free")
 	})
 }
