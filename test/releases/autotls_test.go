@@ -5,25 +5,26 @@ import (
 	"net/http"
 	"strings"
 
+	"jeton/fsm"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
-// autoTLSGuard is today's guard of shop/stock with --tls auto, which was started before its cluster was upgraded.
+// autoTLSGuard is a guard of shop/stock with --tls auto. It may start before its cluster has automatic TLS.
 type autoTLSGuard struct {
 	node           *node
 	program, admin string
 	log            testkit.Log
 }
 
-func startAutoTLS(n *node, next string) *autoTLSGuard {
-	g, address := &autoTLSGuard{node: n, program: next, admin: testkit.FreeAddress(n.t)}, testkit.FreeAddress(n.t)
+func startAutoTLS(n *node, program string) *autoTLSGuard {
+	g, address := &autoTLSGuard{node: n, program: program, admin: testkit.FreeAddress(n.t)}, testkit.FreeAddress(n.t)
 	upstream := testkit.Serve(n.t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, r.Header.Get("Remote-User")+" over "+r.Header.Get("X-Forwarded-Proto"))
 	}))
-	n.command(next, "account", "create", "shop/stock")
-	n.command(next, "service", "create", "shop/stock", "--service-url", "https://"+address, "--rule", "web: accounts=shop/web")
-	n.startClient(&g.log, n.command(next, "token", "create", "shop/stock/guard"), next,
+	n.command(program, "account", "create", "shop/stock")
+	n.command(program, "service", "create", "shop/stock", "--service-url", "https://"+address, "--rule", "web: accounts=shop/web")
+	n.startClient(&g.log, n.command(program, "token", "create", "shop/stock/guard"), program,
 		"guard", "shop/stock", "--tls", "auto", "--listen", address, "--admin-listen", g.admin, "--upstream", upstream.URL)
 	return g
 }
@@ -42,17 +43,34 @@ func (g *autoTLSGuard) wantRefused(advice string) {
 	wantNoAutoTLSYet(g.program, g.node)
 }
 
-// wantCalledThrough waits for the guard's certificate, and calls the guard through an earlier release's proxy.
-func (g *autoTLSGuard) wantCalledThrough(old, token string) {
+// wantCalledThrough waits for the guard's certificate, and calls the guard through the proxy of any release.
+// Only a proxy below fsm.RootsLevel is given the service's root.
+func (g *autoTLSGuard) wantCalledThrough(proxy string, proxyLevel int, token string) {
 	n, port := g.node, testkit.FreeAddress(g.node.t)
 	n.until("has given the guard a certificate", g.isReady)
 	n.command(g.program, "service", "update", "shop/stock", "--tls", "auto")
-	n.write("root.crt", n.command(g.program, "service", "cert", "shop/stock"))
-	n.startClient(new(testkit.Log), token, old, "proxy", "shop/stock="+port, "--upstream-cacert", n.path("root.crt"))
+	args := []string{"proxy", "shop/stock=" + port}
+	if proxyLevel < fsm.RootsLevel {
+		n.write("root.crt", n.command(g.program, "service", "cert", "shop/stock"))
+		args = append(args, "--upstream-cacert", n.path("root.crt"))
+	}
+	n.startClient(new(testkit.Log), token, proxy, args...)
 	n.until("lets the proxy call the guard", func() bool {
 		_, seen := send(nil, "", http.MethodGet, "http://"+port, "")
 		return seen == "shop/web over https"
 	})
+}
+
+// wantSameRoot rotates the roots at one node, and checks that every node derives the same root for lab/wiki.
+func wantSameRoot(program string, writer *node, nodes []*node) {
+	writer.command(program, "service", "update", "lab/wiki", "--service-url", "https://wiki.example", "--tls", "auto")
+	writer.command(program, "service", "rotate-roots", "--yes")
+	want := writer.command(program, "service", "cert", "lab/wiki")
+	for _, n := range nodes {
+		if got := n.command(program, "service", "cert", "lab/wiki"); got != want {
+			n.t.Errorf("%s has the root\n%s\nand %s has\n%s", n.name, got, writer.name, want)
+		}
+	}
 }
 
 // wantNoAutoTLSYet runs today's commands in a cluster that is old, mixed or held.

@@ -17,11 +17,15 @@ const (
 	thirdRelease  = "4dc7338"
 	fourthRelease = "63ae083e"
 	fifthRelease  = "8e6a1936"
-	latestRelease = "66b49c23"
+	sixthRelease  = "66b49c23"
+	latestRelease = "a248c1ed"
 )
 
-// latestLevel is the feature level of latestRelease. The working tree may have a higher level.
-const latestLevel = 12
+// The feature levels of the releases to which a cluster can return. The working tree may have a higher level.
+const (
+	sixthLevel  = 12
+	latestLevel = 15
+)
 
 const repository = "../.."
 

@@ -1,15 +1,66 @@
 package releases
 
 import (
+	"encoding/json"
+	"net/http"
 	"os"
 	"testing"
 )
 
-func TestANodeThatFindsDamageAmongNodesOfTheLatestReleaseAsksToBeReplaced(t *testing.T) {
-	nodes := newCluster(t, release(t, latestRelease))
-	n := nodes[1]
+// emptyLog stops the node, and truncates its Raft log.
+func (n *node) emptyLog() {
 	n.stop()
-	must(t, os.Truncate(n.path("data", "raft", "raft.db"), 0))
+	must(n.t, os.Truncate(n.path("data", "raft", "raft.db"), 0))
+}
+
+// damageAndRepair restarts a member of a cluster of three with an empty log, and waits until it votes under a new ID.
+func (n *node) damageAndRepair(program string) {
+	n.t.Helper()
+	damaged := n.id()
+	n.emptyLog()
+	n.start(program)
+	n.waitVoters(3)
+	if n.id() == damaged {
+		n.t.Fatalf("%s has kept its ID", n.name)
+	}
+	n.process.ForgetLog() // the damage is real
+}
+
+func (n *node) waitVoters(want int) {
+	n.t.Helper()
+	n.until("lists all voters", func() bool {
+		var list struct{ Nodes []struct{ Role string } }
+		must(n.t, json.Unmarshal(n.get("/_jeton/nodes"), &list))
+		voters := 0
+		for _, member := range list.Nodes {
+			if member.Role == "voter" {
+				voters++
+			}
+		}
+		return voters == want
+	})
+}
+
+func TestThisBuildAndTheLatestReleaseRepairEachOthersNodes(t *testing.T) {
+	old, next := release(t, latestRelease), current(t)
+	nodes := newCluster(t, old)
+	token := nodes[0].createToken("elastic/kibana", "kept", "")
+	nodes[1].damageAndRepair(next)
+	nodes[1].takeLeadership(old)
+	nodes[2].damageAndRepair(old)
+	for _, n := range nodes {
+		n.wantStatus(http.StatusOK, "a token from before the repairs", token)
+	}
+	nodes[0].command(old, "node", "verify")
+	for _, n := range nodes {
+		n.process.ForgetLog() // each leader has logged the damage too
+	}
+}
+
+func TestANodeThatFindsDamageAmongNodesOfTheSixthReleaseAsksToBeReplaced(t *testing.T) {
+	nodes := newCluster(t, release(t, sixthRelease))
+	n := nodes[1]
+	n.emptyLog()
 	n.launch(current(t))
 	n.process.WaitLogged("the cluster is below feature level 13, so replace the node")
 	n.stop()

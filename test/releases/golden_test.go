@@ -36,6 +36,7 @@ type goldenStory struct {
 	used         used
 	level7       level7
 	level12      level12
+	level15      level15
 	lostNode     string // its id
 }
 
@@ -58,8 +59,12 @@ func TestWriteGolden(t *testing.T) {
 		credentials: map[string]string{},
 	}
 	g.bootstrap(g.program)
-	g.changeMembers(secret)
 	hasLevel12 := !slices.Contains([]string{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease}, *golden)
+	hasLevel15 := hasLevel12 && *golden != sixthRelease
+	if hasLevel15 {
+		g.restoreOtherCluster()
+	}
+	g.changeMembers(secret, hasLevel15)
 	if hasLevel12 {
 		g.restoreFutureUse() // early, because the leader takes up to a minute to rewind it
 	}
@@ -83,6 +88,9 @@ func TestWriteGolden(t *testing.T) {
 		provider := g.changeLevel7()
 		if hasLevel12 {
 			g.changeLevel12(provider)
+		}
+		if hasLevel15 {
+			g.changeLevel15()
 		}
 		g.recordLastingResponses()
 	}
@@ -127,6 +135,10 @@ func TestWriteGolden(t *testing.T) {
 
 	g.command(g.program, append([]string{"node", "recover", "--confirm"}, g.local()...)...)
 	g.pack("recovered")
+	if hasLevel15 {
+		g.packDamagedCluster()
+		g.recordLevel15(snapshot)
+	}
 	must(t, os.CopyFS(out, os.DirFS(g.out)))
 }
 
@@ -138,7 +150,7 @@ func (g *goldenStory) untilLogged(command string) {
 }
 
 // changeMembers lets nodes join in both ways and replaces the CA. One node remains.
-func (g *goldenStory) changeMembers(secret string) {
+func (g *goldenStory) changeMembers(secret string, withRepair bool) {
 	token := g.command(g.program, "node", "join-token")
 	g.command(g.program, "ca", "rotate", "--prepare")
 	if !g.first { // only the first release keeps join tokens through a rotation
@@ -154,6 +166,12 @@ func (g *goldenStory) changeMembers(secret string) {
 	invited.start(g.program)
 	g.until("knows the new address", func() bool { return strings.Contains(g.command(g.program, "node", "list", "-o", "json"), invited.http) })
 	g.waitGreen(g.program)
+	if withRepair { // the leader has no snapshot, so the repaired node gets the whole log again
+		g.damageAndRepair(g.program)
+		g.takeLeadership(g.program)
+		invited.process.ForgetLog() // the leader has logged the damage too
+		seeded.process.ForgetLog()
+	}
 	g.command(g.program, "node", "demote", "node2")
 	g.command(g.program, "node", "remove", "node2")
 	g.command(g.program, "node", "remove", "node1")
@@ -268,6 +286,9 @@ func (g *goldenStory) record(file string, content any) {
 	must(g.t, os.WriteFile(filepath.Join(g.out, file), append(data, '\n'), 0o600))
 }
 
-func (g *goldenStory) pack(name string) {
-	run(g.t, g.dir, "tar", "--owner=0", "--group=0", "-czf", filepath.Join(g.out, name+".tar.gz"), "config", "data")
+func (g *goldenStory) pack(name string) { g.packNode(g.node, name) }
+
+func (g *goldenStory) packNode(n *node, name string) {
+	must(g.t, os.MkdirAll(n.path("config"), 0o700))
+	run(g.t, n.dir, "tar", "--owner=0", "--group=0", "-czf", filepath.Join(g.out, name+".tar.gz"), "config", "data")
 }

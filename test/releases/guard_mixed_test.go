@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/fsm"
 	"jeton/internal/testing/guardtest"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -121,6 +122,13 @@ func (g *guard) wantGuarantee(token string) {
 func TestAGuardOfTheLatestReleaseWorksWithNewNodes(t *testing.T) {
 	old, next := release(t, latestRelease), current(t)
 	g, token := startGuarded(t, next, old)
+	startAutoTLS(g.node, old).wantCalledThrough(next, fsm.Level, token)
+	g.wantGuarantee(token)
+}
+
+func TestAGuardOfTheSixthReleaseWorksWithNewNodes(t *testing.T) {
+	old, next := release(t, sixthRelease), current(t)
+	g, token := startGuarded(t, next, old)
 	g.node.command(next, "service", "update", "shop/orders", "--service-url", "https://orders.example", "--tls", "auto")
 	g.wantLeaseDespiteAutoTLS(token, old, next)
 	wantTLSKept(old, g.node)
@@ -140,7 +148,14 @@ func TestAGuardOfTheFourthReleaseWorksWithNewNodes(t *testing.T) {
 }
 
 func TestANewGuardWorksWithNodesOfTheLatestRelease(t *testing.T) {
-	g, token := startGuarded(t, release(t, latestRelease), current(t))
+	old, next := release(t, latestRelease), current(t)
+	g, token := startGuarded(t, old, next)
+	startAutoTLS(g.node, next).wantCalledThrough(old, latestLevel, token)
+	g.wantGuarantee(token)
+}
+
+func TestANewGuardWorksWithNodesOfTheSixthRelease(t *testing.T) {
+	g, token := startGuarded(t, release(t, sixthRelease), current(t))
 	g.wantGuarantee(token)
 }
 

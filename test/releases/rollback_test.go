@@ -11,15 +11,23 @@ import (
 	"jeton/node/nodetest"
 )
 
-// holdLevel uses the environment, where the latest release only warns of an unknown setting.
-func holdLevel(nodes ...*node) {
+// holdLevel uses the environment, where the sixth release only warns of an unknown setting.
+func holdLevel(level int, nodes ...*node) {
 	for _, n := range nodes {
-		n.env = []string{fmt.Sprint("JETON_NODE_MAX_FEATURE_LEVEL=", latestLevel)}
+		n.env = []string{fmt.Sprint("JETON_NODE_MAX_FEATURE_LEVEL=", level)}
 	}
 }
 
 func TestAHeldClusterReturnsToTheLatestReleaseAfterRealUseAndIsUpgradedAgain(t *testing.T) {
-	old, next, provider := release(t, latestRelease), current(t), signintest.NewProvider(t)
+	wantReturnAfterRealUse(t, release(t, latestRelease), latestLevel)
+}
+
+func TestAHeldClusterReturnsToTheSixthReleaseAfterRealUseAndIsUpgradedAgain(t *testing.T) {
+	wantReturnAfterRealUse(t, release(t, sixthRelease), sixthLevel)
+}
+
+func wantReturnAfterRealUse(t *testing.T, old string, oldLevel int) {
+	next, provider := current(t), signintest.NewProvider(t)
 	nodes := newCluster(t, old, append(provider.Settings, "xpack.security.audit.enabled=true")...)
 	first := nodes[0]
 	w, people := newWorkloads(first), newStaff(first, provider)
@@ -52,15 +60,21 @@ func TestAHeldClusterReturnsToTheLatestReleaseAfterRealUseAndIsUpgradedAgain(t *
 		}
 	}
 
-	encrypted.wantRefused("release without automatic TLS: upgrade all nodes")
-	holdLevel(nodes...)
+	if oldLevel < fsm.RootsLevel {
+		encrypted.wantRefused("release without automatic TLS: upgrade all nodes")
+	}
+	holdLevel(oldLevel, nodes...)
 	restartAll(next)
-	encrypted.wantRefused("remove their setting node.max_feature_level")
+	if oldLevel < fsm.RootsLevel {
+		encrypted.wantRefused("remove their setting node.max_feature_level")
+	}
 	for i := range 1024 { // a shutdown writes no snapshot for fewer entries
 		first.createToken("elastic/kibana", fmt.Sprint("bulk", i), "")
 	}
+	if oldLevel < fsm.Level {
+		first.commands(next, []step{{"status", fmt.Sprint("node2 holds the feature level at ", oldLevel)}})
+	}
 	first.commands(next, []step{
-		{"status", fmt.Sprint("node2 holds the feature level at ", latestLevel)},
 		{"backup save held.backup", "saved"},
 		{"backup restore held.backup", ""},
 		{"ca rotate --prepare", ""},
@@ -83,14 +97,22 @@ func TestAHeldClusterReturnsToTheLatestReleaseAfterRealUseAndIsUpgradedAgain(t *
 	restartAll(next)
 	first.until("is at the level of this build", func() bool { return first.clusterLevel() == fsm.Level })
 	first.command(next, "node", "verify")
-	encrypted.wantCalledThrough(old, caller)
+	encrypted.wantCalledThrough(old, oldLevel, caller)
 	g.wantGuarantee(caller)
 }
 
 func TestAHeldClusterThatWasCreatedAndRecoveredByThisBuildRunsOnTheLatestRelease(t *testing.T) {
-	old, next := release(t, latestRelease), current(t)
+	wantReturnAfterRecovery(t, release(t, latestRelease), latestLevel)
+}
+
+func TestAHeldClusterThatWasCreatedAndRecoveredByThisBuildRunsOnTheSixthRelease(t *testing.T) {
+	wantReturnAfterRecovery(t, release(t, sixthRelease), sixthLevel)
+}
+
+func wantReturnAfterRecovery(t *testing.T, old string, oldLevel int) {
+	next := current(t)
 	survivor, joiner, earlier := newNode(t, "node0"), newNode(t, "node1"), newNode(t, "node2")
-	holdLevel(survivor, joiner)
+	holdLevel(oldLevel, survivor, joiner)
 	survivor.bootstrap(next)
 	token := survivor.createToken("elastic/kibana", "kept", "")
 	survivor.stop()

@@ -49,7 +49,15 @@ func (w *writer) run(ctx context.Context, nodes []*node) {
 }
 
 func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
-	old, next, provider := release(t, latestRelease), current(t), signintest.NewProvider(t)
+	wantUpgradeSinceSixthRelease(t, release(t, latestRelease), latestLevel)
+}
+
+func TestAClusterOfTheSixthReleaseIsUpgradedNodeByNode(t *testing.T) {
+	wantUpgradeSinceSixthRelease(t, release(t, sixthRelease), sixthLevel)
+}
+
+func wantUpgradeSinceSixthRelease(t *testing.T, old string, oldLevel int) {
+	next, provider := current(t), signintest.NewProvider(t)
 	nodes := newCluster(t, old, provider.Settings...)
 	w, s := newWorkloads(nodes[0]), newServices(nodes[0])
 	people := newStaff(nodes[0], provider)
@@ -60,12 +68,18 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 		m.wantHonoured(writer, nodes)
 		s.wantHonoured(nodes...)
 		s.wantCounted(writer)
+		if oldLevel >= fsm.RootsLevel {
+			wantSameRoot(old, writer, nodes)
+			writer.command(old, "node", "verify")
+		}
 	}
 	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) {
 		wantHonoured(upgraded)
 		wantHonoured(nodes[0])
-		wantNoAutoTLSYet(next, upgraded, nodes[0])
-		if level := upgraded.clusterLevel(); level != latestLevel {
+		if oldLevel < fsm.RootsLevel {
+			wantNoAutoTLSYet(next, upgraded, nodes[0])
+		}
+		if level := upgraded.clusterLevel(); level != oldLevel {
 			t.Errorf("a mixed cluster is at level %d", level)
 		}
 	})
@@ -168,6 +182,13 @@ func TestAClusterOfTheSecondReleaseIsUpgradedNodeByNode(t *testing.T) {
 
 func (n *node) clusterLevel() int { return n.do(http.MethodGet, "/_jeton/nodes", "").Level }
 
+func (n *node) takeLeadership(program string) {
+	n.until("leads", func() bool {
+		_, _, err := n.tryCommand(program, "node", "transfer-leadership", n.name)
+		return err == nil
+	})
+}
+
 // upgradeNodeByNode replaces the program while tokens are created and revoked. It calls whileMixed
 // with each node that is upgraded before nodes[0], which is the last.
 func upgradeNodeByNode(t *testing.T, old, next string, nodes []*node, whileMixed func(upgraded *node)) {
@@ -199,10 +220,7 @@ func upgradeNodeByNode(t *testing.T, old, next string, nodes []*node, whileMixed
 		s.upgraded.start(next)
 		s.upgraded.waitGreen(old)
 		writeMore()
-		s.leader.until("leads", func() bool {
-			_, _, err := s.leader.tryCommand(old, "node", "transfer-leadership", s.leader.name)
-			return err == nil
-		})
+		s.leader.takeLeadership(old)
 		if s.upgraded != nodes[0] {
 			whileMixed(s.upgraded)
 		}
