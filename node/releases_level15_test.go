@@ -1,0 +1,201 @@
+package node_test
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	goclient "jeton/client"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
+)
+
+// goldenLevel15 is what a release has stored of feature levels 13 to 15. test/releases describes the fields.
+type goldenLevel15 struct {
+	Written                       time.Time
+	Records, Unsaved, Unrecovered map[string]json.RawMessage
+
+	Root       string
+	GuardToken string `json:"guard_token"`
+
+	IDs          map[string]string
+	MissedToken  string `json:"missed_token"`
+	RevokedToken string `json:"revoked_token"`
+}
+
+// forEachReleaseSinceLevel15 is forEachRelease without the releases before feature level 15.
+func forEachReleaseSinceLevel15(t *testing.T, test func(t *testing.T, release string, golden goldenLevel15)) {
+	forEachRelease(t, func(t *testing.T, release string) {
+		if slices.Contains([]string{"ce82578", "dda1b1e", "4dc7338", "63ae083e", "8e6a1936", "66b49c23"}, filepath.Base(release)) {
+			return
+		}
+		golden := decoded[goldenLevel15](t, goldenFile(t, release, "level15.json"))
+		if len(golden.Records) == 0 || len(golden.Unsaved) == 0 || len(golden.Unrecovered) == 0 || golden.RevokedToken == "" {
+			t.Fatalf("a part of level15.json is missing: %+v", golden)
+		}
+		test(t, release, golden)
+	})
+}
+
+// options makes a cluster's clock continue from the moment when the release wrote its files.
+func (g goldenLevel15) options() nodetest.Options {
+	var then clock
+	then.pass(time.Until(g.Written))
+	return nodetest.Options{Settings: []string{story.TokenServiceOn}, Tune: then.tune}
+}
+
+// verifiedRoot returns the root of bank/vault, and checks that it verifies the certificate that the node gives a guard.
+func (g goldenLevel15) verifiedRoot(t *testing.T, n *nodetest.Node) string {
+	t.Helper()
+	root, _ := story.Must(t, n, http.MethodGet, "/_jeton/service/bank/vault/_root", "").JSON(t)["root"].(string)
+	jeton, err := goclient.New(goclient.Config{URL: n.URL(), Token: goclient.Static(g.GuardToken), Dialer: testkit.Machine(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	options := goclient.GuardOptions{AutoTLS: true, Clock: testkit.Machine(t).Clock, Logger: slog.New(slog.NewTextHandler(testkit.Output(t, "a guard"), nil))}
+	guard, err := jeton.Guard("bank/vault", http.NotFoundHandler(), options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer guard.Close()
+	var certificate *tls.Certificate
+	testkit.Eventually(t, "the guard's certificate", func() (err error) {
+		certificate, err = guard.GetCertificate(new(tls.ClientHelloInfo))
+		return err
+	})
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(root))
+	if _, err := certificate.Leaf.Verify(x509.VerifyOptions{DNSName: "vault.example", Roots: roots, CurrentTime: g.Written.Add(30 * time.Minute)}); err != nil {
+		t.Errorf("the guard's certificate from %s: %v", n.Name, err)
+	}
+	return strings.TrimSpace(root)
+}
+
+// wantRootKept checks that a caller which has the release's root still trusts the service's guards.
+func (g goldenLevel15) wantRootKept(t *testing.T, n *nodetest.Node) {
+	t.Helper()
+	if root := g.verifiedRoot(t, n); root != g.Root {
+		t.Errorf("%s has the root\n%s\nand the release had\n%s", n.Name, root, g.Root)
+	}
+}
+
+func TestTheGoldenDataDirectoriesKeepEveryFieldOfLevels13To15(t *testing.T) {
+	forEachReleaseSinceLevel15(t, func(t *testing.T, release string, golden goldenLevel15) {
+		for _, kind := range []string{"stopped", "killed", "compacted", "recovered"} {
+			t.Run(kind, func(t *testing.T) {
+				_, _, m := readGolden(t, release, kind)
+				var snapshot strings.Builder
+				if _, err := m.Snapshot().WriteTo(&snapshot); err != nil {
+					t.Fatal(err)
+				}
+				lines := strings.Split(snapshot.String(), "\n")
+				wantGoldenLines(t, lines, golden.Records)
+				wantGoldenLines(t, lines, golden.Unsaved)
+				if kind != "recovered" {
+					wantGoldenLines(t, lines, golden.Unrecovered)
+				}
+			})
+		}
+	})
+}
+
+func TestAServiceKeepsItsRootInTheGoldenDataDirectories(t *testing.T) {
+	testkit.Long(t)
+	forEachReleaseSinceLevel15(t, func(t *testing.T, release string, golden goldenLevel15) {
+		for _, kind := range []string{"stopped", "killed", "compacted", "recovered"} {
+			t.Run(kind, func(t *testing.T) {
+				t.Parallel()
+				testkit.Virtual(t, func(t *testing.T) {
+					c := nodetest.StartWith(t, 0, golden.options())
+					c.Password = "golden-elastic"
+					n := c.Prepare("node0")
+					extract(t, filepath.Join(release, kind+".tar.gz"), n.Dir)
+					n.Restart()
+					c.WaitReady()
+					golden.wantRootKept(t, n)
+				})
+			})
+		}
+	})
+}
+
+func TestAServiceKeepsAutomaticTLSUnderANewRootAfterAGoldenBackupIsRestored(t *testing.T) {
+	testkit.Long(t)
+	forEachReleaseSinceLevel15(t, func(t *testing.T, release string, golden goldenLevel15) {
+		for file, passphrase := range map[string]string{"plain.backup": "", "sealed.backup": `{"passphrase":"golden-passphrase"}` + "\n"} {
+			t.Run(file, func(t *testing.T) {
+				t.Parallel()
+				testkit.Virtual(t, func(t *testing.T) {
+					c := nodetest.StartWith(t, 1, golden.options())
+					n := c.Nodes[0]
+					story.Must(t, n, http.MethodPost, "/_jeton/backup/_restore", passphrase+string(goldenFile(t, release, file)))
+					c.Password = "golden-elastic"
+					if service := story.Must(t, n, http.MethodGet, "/_jeton/service/bank/vault", "").Body; !strings.Contains(service, `"tls":"auto"`) {
+						t.Errorf("the service is %s", service)
+					}
+					if golden.verifiedRoot(t, n) == golden.Root {
+						t.Error("the new cluster has the previous cluster's root")
+					}
+				})
+			})
+		}
+	})
+}
+
+func TestAGoldenClusterFinishesTheRepairThatItsReleaseBegan(t *testing.T) {
+	testkit.Long(t)
+	forEachReleaseSinceLevel15(t, func(t *testing.T, release string, golden goldenLevel15) {
+		testkit.Virtual(t, func(t *testing.T) {
+			c := nodetest.Declare(t, 3, golden.options()) // the nodes find each other's new addresses in the seed hosts
+			c.Password = "golden-elastic"
+			healthy, repaired, waiting := c.Nodes[0], c.Nodes[1], c.Nodes[2]
+			for i, kind := range []string{"member-healthy", "member-repaired", "member-waiting"} {
+				extract(t, filepath.Join(release, kind+".tar.gz"), c.Nodes[i].Dir)
+			}
+			var plan struct{ ID string }
+			if err := json.Unmarshal(goldenFile(t, story.DataDir(waiting), "repair.json"), &plan); err != nil {
+				t.Fatal(err)
+			}
+			damagedLog := goldenFile(t, story.LogFile(waiting))
+
+			c.StartAll(healthy, repaired)
+			starting := waiting.Begin()
+			c.Eventually("the health to report both members", func() error {
+				health := c.Leader().Do(http.MethodGet, story.ClusterHealth, "").Body + c.Leader().Do(http.MethodGet, story.Members, "").Body
+				if !strings.Contains(health, "autopilot.repair is false") || !strings.Contains(health, "repaired itself") {
+					return fmt.Errorf("it is %s", health)
+				}
+				return nil
+			})
+			if status, text := starting.Readiness(); status != http.StatusServiceUnavailable {
+				t.Errorf("the readiness of the damaged node: %d %s", status, text)
+			}
+
+			story.Must(t, c.Leader(), http.MethodPut, story.ClusterSettings, `{"persistent":{"autopilot.repair":true}}`)
+			starting.Wait()
+			c.WaitReady()
+			story.WantOneCluster(t, c, 3)
+			for n, id := range map[*nodetest.Node]string{healthy: golden.IDs["member-healthy"], repaired: golden.IDs["member-repaired"], waiting: plan.ID} {
+				if n.ID() != id {
+					t.Errorf("%s has the ID %s, want %s", n.Name, n.ID(), id)
+				}
+				story.WantStatus(t, http.StatusOK, n.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(golden.MissedToken)), "the newest token at "+n.Name)
+				story.WantStatus(t, http.StatusUnauthorized, n.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(golden.RevokedToken)), "a revoked token at "+n.Name)
+				golden.wantRootKept(t, n)
+			}
+			if kept := goldenFile(t, story.DataDir(waiting), "raft", "damaged-"+golden.IDs["member-waiting"], "raft.db"); !slices.Equal(kept, damagedLog) {
+				t.Error("the node has changed its damaged log")
+			}
+			wantGoldenCredentials(t, waiting, release, false)
+		})
+	})
+}
