@@ -168,7 +168,7 @@ type OAuthToken struct {
 
 	Roles []string `json:"roles,omitzero"` // as in ServiceToken
 	// Audiences are the services to which the token is bound; without any it is not bound. A first
-	// one that is empty makes it valid wherever no audience is stated, unless oauth.audiences lists another element.
+	// one that is empty makes it valid wherever no audience is stated, unless oauth.audiences lists one of the audiences.
 	Audiences []string `json:"audiences,omitempty"`
 	// Service, if set, is the only service at which the token is valid.
 	Service string `json:"service,omitempty"`

@@ -51,7 +51,10 @@ func (d *directory) audiencesOf(state *fsm.State, requested []string) (bound []s
 			delete(urls, normal)
 		}
 	}
-	delete(urls, resource.NormalAudience(settings.Issuer))
+	issuer := resource.NormalAudience(settings.Issuer)
+	if urls[issuer] == settings.Issuer { // any other spelling gets the stricter rule, if a service has that url
+		delete(urls, issuer)
+	}
 	listed := len(bound)
 	for record := range state.Records(resource.Services.Name) {
 		if len(urls) == 0 {
@@ -62,6 +65,7 @@ func (d *directory) audiencesOf(state *fsm.State, requested []string) (bound []s
 			delete(urls, record.Unique)
 		}
 	}
+	delete(urls, issuer)
 	if len(urls) > 0 && len(settings.Audiences) > 0 {
 		return nil, &GrantError{invalidTarget, "resource and audience must name services as the cluster setting oauth.audiences lists them, or by their url"}
 	}

@@ -125,3 +125,11 @@ func TestTheIssuerAsAnAudienceRestrictsOnlyIfItIsListed(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherSpellingOfTheIssuerIsBoundToTheServiceWithThatURL(t *testing.T) {
+	n := narrowNode(t)
+	worker := n.worker(nil)
+	n.propose(&fsm.PutSettings{Issuer: new(orders)})
+	n.putOrdersAt(orders)
+	n.expectAcceptedAt(n.limitedAccess(worker, AccessRequest{Audiences: []string{orders + "/"}}), orders, "api console named service unnamed")
+}
