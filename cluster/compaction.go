@@ -8,6 +8,9 @@ import (
 	"jeton/internal/diskspace"
 )
 
+// entryOverhead is about how many bytes the log stores with each entry's data.
+const entryOverhead = 100
+
 // compact deletes the entries that the log no longer needs. Raft's own compaction is off, because it counts
 // entries, and counts them from the end of the log, which keeps moving.
 func (c *Cluster) compact() {
@@ -27,18 +30,31 @@ func (c *Cluster) compact() {
 // two budgets of bytes before the newest snapshot's last entry.
 func (c *Cluster) oldestNeeded() uint64 {
 	newest, previous := c.heldSnapshots()
-	index, wanted, room := newest.Index, previous.Index, 2*int64(c.logBudget())
+	index := min(newest.Index, c.store.SnapshotEnd()) // a snapshot is listed just before it is durable
+	wanted, room := previous.Index, 2*int64(c.logBudget())
 	if c.timing.TrailingLogs > 0 {
 		wanted = index - min(index, c.timing.TrailingLogs-1)
-	} else if c.lowDisk() {
-		wanted = 0 // snapshots are then so frequent that a slow member's transfer outlasts several
+	} else if c.memberBehind() {
+		wanted = 0 // a transfer over a slow link can outlast several snapshots
 	}
 	for entry := new(raft.Log); index > wanted && c.store.Log.GetLog(index-1, entry) == nil; index-- {
-		if room -= int64(len(entry.Data)); room < 0 {
+		if room -= int64(len(entry.Data)) + entryOverhead; room < 0 {
 			break
 		}
 	}
 	return index
+}
+
+// memberBehind reports whether the leader has last found a member that is catching up.
+func (c *Cluster) memberBehind() bool {
+	if held := c.overview.Load(); held != nil {
+		for _, member := range held.Members {
+			if member.Behind {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // frugalSnapshots is a raft.SnapshotStore that fits snapshots onto a nearly full disk.
@@ -55,7 +71,7 @@ func (s frugalSnapshots) Create(version raft.SnapshotVersion, index, term uint64
 		}
 	}
 	sink, err := s.SnapshotStore.Create(version, index, term, conf, confIndex, trans)
-	// If that room is already gone, only a snapshot can help. It may fit into the blocks that are reserved for root.
+	// If the disk is already full, only a snapshot can help. It may fit into the blocks that are reserved for root.
 	if err != nil || s.c.cfg.Disk.Check(diskspace.Snapshots) != nil {
 		return sink, err
 	}

@@ -2,11 +2,13 @@ package cluster
 
 import (
 	"errors"
+	"log/slog"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
 	"jeton/internal/diskspace"
 	system "jeton/internal/system/machine"
@@ -57,7 +59,7 @@ func withLog(t *testing.T, entrySize int, free uint64, snapshots ...uint64) *Clu
 	t.Helper()
 	log, dir, data := raft.NewInmemStore(), t.TempDir(), make([]byte, entrySize)
 	disk := system.Machine{MeasureDisk: func(string) system.Disk { return system.Disk{Bytes: 1 << 30, FreeBytes: free} }}
-	c := newCluster(Config{Dir: dir, Disk: &diskspace.Reserve{Machine: disk}})
+	c := newCluster(Config{Dir: dir, Logger: slog.New(slog.DiscardHandler), Disk: &diskspace.Reserve{Machine: disk}})
 	var err error
 	if c.store, err = raftstore.Open(dir, hclog.NewNullLogger()); err != nil {
 		t.Fatal(err)
@@ -88,6 +90,8 @@ func beginSnapshot(t *testing.T, c *Cluster, index uint64) raft.SnapshotSink {
 func TestTheLogReachesBackToThePreviousSnapshotWithinItsBudget(t *testing.T) {
 	t.Parallel()
 	const room, nearlyFull = 1 << 30, 20 << 20
+	catchingUp := withLog(t, 100, room, 20, 90)
+	catchingUp.takeOverview(peer.Overview{Members: map[string]peer.MemberHealth{"slow": {Behind: true}}})
 	for _, c := range []struct {
 		about     string
 		cluster   *Cluster
@@ -96,9 +100,9 @@ func TestTheLogReachesBackToThePreviousSnapshotWithinItsBudget(t *testing.T) {
 		{"no snapshot", withLog(t, 1<<20, room), 1},
 		{"one snapshot", withLog(t, 100, room, 90), 1},
 		{"small entries", withLog(t, 100, room, 20, 90), 20},
-		{"large entries", withLog(t, 1<<20, room, 20, 90), 90 - 32},
-		{"a nearly full disk", withLog(t, 1<<20, nearlyFull, 20, 90), 90 - 2},
-		{"small entries on a nearly full disk", withLog(t, 100, nearlyFull, 20, 90), 1},
+		{"large entries", withLog(t, 1<<20, room, 20, 90), 90 - 31},
+		{"a nearly full disk", withLog(t, 1<<20, nearlyFull, 20, 90), 90 - 1},
+		{"a member is catching up", catchingUp, 1},
 		{"entries above the budget", withLog(t, 3<<20, nearlyFull, 20, 100), 100},
 	} {
 		c.cluster.compact()

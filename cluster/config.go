@@ -175,7 +175,7 @@ type Timing struct {
 	// Snapshots are taken after this many entries, or more if the state is large; default
 	// 8192. They are counted once in one to two SnapshotIntervals; default 2 s.
 	// TrailingLogs are kept behind a snapshot; by default, the entries since the previous snapshot.
-	// Limits in bytes apply besides both numbers.
+	// Large entries cause earlier snapshots and a shorter log; see docs/internals/state.md.
 	SnapshotThreshold uint64
 	TrailingLogs      uint64
 	SnapshotInterval  time.Duration

@@ -18,12 +18,12 @@ const maxPiece = 256 << 10
 type pieceTransport struct {
 	raftstore.Transport
 	size int // of a piece, in bytes
-	// interrupted has the last entry that each follower accepted before an error. Raft then repeats the whole
-	// message, and a link that fails every minute would never carry all of it.
+	// interrupted has the last entry that each follower accepted before an error. Without it, each retry would
+	// resend the whole message, which a link that fails every minute would never carry.
 	interrupted sync.Map // raft.ServerID → logPosition
 }
 
-// AppendEntries implements raft.Transport. The response is that to the last piece that was sent.
+// AppendEntries implements raft.Transport. Raft gets the last piece's response.
 func (t *pieceTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if t.fitting(args.Entries) == len(args.Entries) {
 		return t.Transport.AppendEntries(id, to, args, resp)

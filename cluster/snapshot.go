@@ -19,7 +19,7 @@ const (
 	minLogBudget = 16 << 20
 	// lowDiskShare divides the budget while the disk is nearly full, so that the log reuses its pages sooner.
 	lowDiskShare = 16
-	// lowDiskInterval is the longest time that an entry waits for a snapshot while the disk is nearly full. Only a
+	// lowDiskInterval is about how long an entry waits for a snapshot while the disk is nearly full. Only a
 	// snapshot shows that the state has shrunk, and with it the disk's reserve.
 	lowDiskInterval = time.Minute
 	// maxSnapshotPause is the longest pause after snapshots have failed, in SnapshotIntervals.
@@ -42,9 +42,9 @@ func (c *Cluster) backlog() (entries, due uint64) {
 	return entries + c.fsm.Batched()/2, max(c.timing.SnapshotThreshold, uint64(newest.Size)/snapshotPerEntry)
 }
 
-// logBudget returns after how many bytes of entries a snapshot is due. The budget is at least the size of a
-// snapshot, so that snapshots at most double what a node writes. logBudget also updates the other limits that
-// depend on that size.
+// logBudget returns after how many bytes of entries a snapshot is due. On a disk with room, the budget is at least
+// the size of a snapshot, so that snapshots write about as much as the log does. logBudget also passes that size
+// to the other limits, because a snapshot can come from the leader at any time.
 func (c *Cluster) logBudget() uint64 {
 	newest, _ := c.heldSnapshots()
 	budget := max(minLogBudget, uint64(newest.Size))
@@ -89,13 +89,13 @@ func (c *Cluster) waitUntilSnapshotDue() bool {
 		case <-count:
 			index := c.index()
 			entries, due := c.backlog()
-			urgent := entries > 0 && c.lowDisk()
-			if entries >= due || urgent && time.Since(began) > lowDiskInterval {
+			stale := entries > 0 && time.Since(began) > lowDiskInterval
+			if entries >= due || stale && c.cfg.Disk.Check(diskspace.BulkFiles) != nil {
 				return c.ctx.Err() == nil
 			}
-			if !urgent {
-				_ = c.cfg.Machine.Wait(c.ctx, index+1)
-			}
+			idle, cancel := context.WithTimeout(c.ctx, lowDiskInterval)
+			_ = c.cfg.Machine.Wait(idle, index+1)
+			cancel()
 			count = interval()
 		}
 	}
@@ -117,10 +117,7 @@ func (c *Cluster) Snapshot(ctx context.Context) {
 // snapshot writes a snapshot, after any that is already being written, and compacts the log.
 func (c *Cluster) snapshot(ctx context.Context) error {
 	return await(ctx, futureFunc(func() error {
-		err := c.raft.Snapshot().Error()
-		if err == nil {
-			c.compact()
-		}
-		return err
+		defer c.compact() // even after a failure, because a nearly full disk keeps fewer entries
+		return c.raft.Snapshot().Error()
 	}))
 }

@@ -26,8 +26,8 @@ type survey struct {
 	failed  map[string]error // of each member's latest request
 	watched time.Duration    // see watch; until the latest round
 	round   time.Duration    // the latest, on the boot clock
-	recent  []progress       // of this leader, in the rounds of the last peer.BehindAfter
-	settled uint64           // the index that this leader had reached before those rounds
+	recent  []progress       // this leader's index at each poll within the last peer.BehindAfter
+	settled uint64           // the index that this leader had reached before those polls
 }
 
 // progress is the index that a leader had reached at a time, by watch.

@@ -171,8 +171,11 @@ func (s *Store) DropOlderSnapshots() error {
 	if err != nil || len(found) < keptSnapshots {
 		return err
 	}
-	if err := found[0].checkState(io.Discard); err != nil || found[0].damage != nil {
+	if err := found[0].checkState(io.Discard); err != nil {
 		return err
+	}
+	if found[0].damage != nil {
+		return s.file.notice(found[0].damage)
 	}
 	for _, older := range found[1:] {
 		err = errors.Join(err, os.RemoveAll(older.dir))
