@@ -190,12 +190,13 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 // commit commits the entry. One that revokes something also waits until no member
 // can still accept what was revoked.
 func (p *proposer) commit(ctx context.Context, term uint64, c fsm.Command, change budget.Change, entry []byte) (peer.Confirmation, error) {
-	large := len(entry) > largeEntry && storedByTeam(c, change)
+	large := p.space.isLarge(c, change, len(entry))
 	if large {
-		if p.space.inFlight.Acquire(ctx, int64(len(entry))) != nil {
-			return peer.Confirmation{}, ErrOverloaded
+		done, err := p.space.takeTurn(ctx, change, int64(len(entry)))
+		if err != nil {
+			return peer.Confirmation{}, err
 		}
-		defer p.space.inFlight.Release(int64(len(entry)))
+		defer done()
 	}
 	if err := p.space.check(c, change, large); err != nil {
 		return peer.Confirmation{}, err

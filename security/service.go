@@ -158,7 +158,7 @@ func New(c Config) (*Service, error) {
 		Unreported: s.noteUnreported,
 	})
 	s.guardUses = newGuardUses(s.audit, c.Lending.HasLent)
-	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory, new(atomic.Uint64), semaphore.NewWeighted(1), newLogSpace(c)}
+	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory, new(atomic.Uint64), semaphore.NewWeighted(1), newLogSpace(c, s.directory)}
 	s.outages = outage.New(outage.Config{
 		Node: sync.OnceValue(func() string { return c.Peers.Self().ID }), State: c.State, Permit: s.replica.Permit,
 		Propose: s.proposeOutages, Lender: s.lender, Now: c.Now, Reached: c.Bounds.Reached, Logger: s.logger,

@@ -16,7 +16,7 @@ import (
 type Use int
 
 const (
-	// BulkFiles are backups, uploads and routine audit events. They stop early, so that they cause no other refusal.
+	// BulkFiles are backups, uploads and routine audit events. They stop first, to leave a margin for changes.
 	BulkFiles Use = iota
 	// Changes are the log entries that can wait, and the audit events of changes.
 	Changes
@@ -72,7 +72,8 @@ func (r *Reserve) Check(use Use) error {
 }
 
 // CheckWrite returns an *Error if a write of that size into dir would leave too little room on the disk of
-// path.data. No portable call tells whether two directories share their space, but if they do, both lack room.
+// path.data. No portable call tells whether two directories share a disk, so the write is refused only if both
+// directories lack room.
 func (r *Reserve) CheckWrite(use Use, dir string, size int) error {
 	if r == nil || r.measure(dir).fits(use, size) {
 		return nil
@@ -143,6 +144,9 @@ func (d Reading) Warning(node string) string {
 		full := d.nearlyFull(node)
 		if !d.fits(Changes, 0) {
 			full.Cause += ", so the node refuses restores, imports, call statistics, and teams' new records and large changes"
+		}
+		if !d.fits(BulkFiles, 0) {
+			full.Cause += ", and any backups and audit log on that disk are paused"
 		}
 		return full.Error()
 	case d.Known() && d.FreeInodes < min(d.Inodes/10, maxWantedInodes):

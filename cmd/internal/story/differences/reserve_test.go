@@ -58,6 +58,7 @@ func TestANearlyFullDiskRefusesOnlyWhatCanWait(t *testing.T) {
 		team, admin := story.Holder(t, n, "shop", shopTeam), story.As("elastic", w.Password)
 		story.Must(t, n, http.MethodPut, shopAccount, `{"roles":[]}`, team)
 		story.Must(t, n, http.MethodPut, shopService, serviceWithPaths(1), team)
+		story.Must(t, n, http.MethodPut, shopService+"-large", serviceWithPaths(70), team)
 		token := nodetest.Bearer(story.BearerOf(t, story.Must(t, n, http.MethodPost, shopTokens+"old", "", team)))
 		waiting := []struct {
 			method, path, body string
@@ -67,6 +68,7 @@ func TestANearlyFullDiskRefusesOnlyWhatCanWait(t *testing.T) {
 			{http.MethodPut, shopAccount + "2", `{"roles":[]}`, team},
 			{http.MethodPut, shopService + "2", serviceWithPaths(1), team},
 			{http.MethodPut, shopService, serviceWithPaths(60), team},
+			{http.MethodPut, shopService + "-large", serviceWithPaths(70), team}, // it grants nothing, but also removes nothing
 			{http.MethodPost, "/_security/service/_import", `{"keys":[{"account":"shop/web","name":"legacy","sha256":"` + strings.Repeat("5e", 32) + `"}]}`, admin},
 			{http.MethodPost, story.BackupPath + "/_restore?dry_run=true", story.SavedBackup(t, n), admin},
 		}
@@ -87,6 +89,7 @@ func TestANearlyFullDiskRefusesOnlyWhatCanWait(t *testing.T) {
 		story.Must(t, n, http.MethodPost, shopTokens+"emergency", "", admin)
 		story.Must(t, n, http.MethodPost, story.OAuth, story.PasswordGrant("elastic", w.Password))
 		story.Must(t, n, http.MethodPut, shopService, serviceWithPaths(2), team)
+		story.Must(t, n, http.MethodPut, shopService+"-large", serviceWithPaths(69), team)
 		story.Must(t, n, http.MethodPost, shopTokens+"old/_rotate", "", team)
 		story.Must(t, n, http.MethodDelete, shopTokens+"old", "", team)
 		story.Must(t, n, http.MethodPut, shopAccount, `{"roles":[],"enabled":false}`, team)
@@ -173,8 +176,7 @@ func TestTheReserveShrinksWithTheState(t *testing.T) {
 		w.prints(n, "status", "33mb of 1gb is free, so the node refuses")
 
 		story.Must(t, n, http.MethodDelete, "/_security/role/large0", "")
-		time.Sleep(time.Minute) // the longest time between two snapshots on such a disk
-		testkit.Eventually(t, "the team's change to pass", func() bool {
+		testkit.EventuallyWithin(t, 3*time.Minute, "the team's change to pass", func() bool {
 			a, err := n.Try(http.MethodPut, shopAccount, `{"roles":[]}`, team)
 			return err == nil && a.Status == http.StatusOK
 		})

@@ -1,0 +1,62 @@
+package security
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"jeton/fsm"
+	"jeton/internal/budget"
+	"jeton/internal/diskspace"
+)
+
+func TestAnOverdueSnapshotRefusesOnlyStatisticsAndLargeEntries(t *testing.T) {
+	space, team := oneNode(t).proposer.space, budget.Change{Owners: []string{"shop/web"}}
+	space.overdue = func() bool { return true }
+	for _, c := range []struct {
+		command fsm.Command
+		change  budget.Change
+		size    int
+		refused bool
+	}{
+		{new(fsm.RecordCalls), budget.Change{}, 100, true},
+		{new(fsm.PutRecord), team, largeEntry + 1, true},
+		{new(fsm.PutRecord), budget.Change{}, fsm.MaxEntry, false},
+		{new(fsm.CreateServiceToken), team, largeEntry, false},
+		{new(fsm.CreateOAuthToken), team, fsm.MaxEntry, false},
+		{new(fsm.StageRestore), budget.Change{}, fsm.MaxEntry, false},
+		{new(fsm.PurgeExpired), budget.Change{}, fsm.MaxEntry, false},
+	} {
+		err := space.check(c.command, c.change, space.isLarge(c.command, c.change, c.size))
+		if _, refused := errors.AsType[*diskspace.Error](err); refused != c.refused {
+			t.Errorf("%s of %d bytes for %v: %v", fsm.NameOf(c.command), c.size, c.change.Owners, err)
+		}
+	}
+}
+
+func TestATeamsLargeEntriesWaitOnlyForItsOwn(t *testing.T) {
+	space := oneNode(t).proposer.space
+	synctest.Test(t, func(t *testing.T) {
+		propose := func(owner string) (done func(), err error) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			return space.takeTurn(ctx, budget.Change{Owners: []string{owner}}, fsm.MaxEntry)
+		}
+		done, err := propose("greedy/one")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := propose("greedy/two"); !errors.Is(err, ErrOverloaded) {
+			t.Errorf("the team's second entry: %v, want it to wait in vain", err)
+		}
+		if _, err := propose("shop/web"); err != nil {
+			t.Errorf("another team's entry: %v", err)
+		}
+		done()
+		if _, err := propose("greedy/two"); err != nil {
+			t.Errorf("the team's second entry, after its first: %v", err)
+		}
+	})
+}
