@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
 
@@ -290,5 +291,5 @@ func (g *goldenStory) pack(name string) { g.packNode(g.node, name) }
 
 func (g *goldenStory) packNode(n *node, name string) {
 	must(g.t, os.MkdirAll(n.path("config"), 0o700))
-	run(g.t, n.dir, "tar", "--owner=0", "--group=0", "-czf", filepath.Join(g.out, name+".tar.gz"), "config", "data")
+	programtest.RunIn(g.t, n.dir, "tar", "--owner=0", "--group=0", "-czf", filepath.Join(g.out, name+".tar.gz"), "config", "data")
 }

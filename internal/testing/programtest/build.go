@@ -5,18 +5,16 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"testing"
 )
 
 // Build builds the program as it ships into a directory, and returns its path. It is for tests outside
 // of cmd, whose own binary cannot be the program.
 func Build(dir string, flags ...string) (string, error) {
-	_, thisFile, _, _ := runtime.Caller(0)
 	program := filepath.Join(dir, "jeton")
 	build := exec.Command("go", "build", "-buildvcs=false", "-o", program)
 	build.Args = append(append(build.Args, flags...), "./cmd/jeton")
-	build.Dir, build.Env = filepath.Join(filepath.Dir(thisFile), "..", "..", ".."), append(os.Environ(), "CGO_ENABLED=0")
+	build.Dir, build.Env = repository(), append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the program: %w\n%s", err, out)
 	}
