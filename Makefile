@@ -38,6 +38,7 @@ PARTS     =
 KEY       =
 REPOSITORY =
 INSTALLED =
+PERCENT   = 100
 REPEAT    = 30
 REPEATTIME = 120
 # `make check` puts tools/lint/report here, which records the tests that `go test` skips.
@@ -56,7 +57,7 @@ export SLOW_TESTS = 1
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods load figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods ageing load figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -234,6 +235,11 @@ fleet: ## ten services as processes, through CA rotations, faults and the replac
 
 floods: ## what strangers can do to a node, TIME=5s each: memory, and how long its users wait
 	cd test && $(GO) test ./floods -v -count 1 -timeout $(TIMEOUT) -floods.time=$(TIME)
+
+# STORY=Week, Flood, FullDisks or Sizes runs a part, and PERCENT=10 a tenth of its length. The volumes take up to
+# 6 GiB of memory.
+ageing: ## three nodes on the chart's volumes: a week of traffic, a flood of edits, full disks, a million tokens
+	cd test && $(GO) test ./ageing -v -count 1 -parallel 1 -timeout 6h -run '$(STORY)' -ageing.percent=$(PERCENT)
 
 # ETCD=v3.7.3 measures that release of etcd too. LOAD='-only state -tokens 1000000' and other
 # arguments: bin/load -help.
