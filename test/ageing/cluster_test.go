@@ -38,7 +38,7 @@ func startCluster(t *testing.T, chart chart, settings ...string) *cluster {
 	var seeds []string
 	for i := range 3 {
 		p := programtest.NewProcess(t, fmt.Sprint("jeton-", i))
-		p.Program, p.Env = path, []string{"GOGC=400"} // trades memory for processor time
+		p.Program = path
 		testkit.WriteFile(t, filepath.Join(p.Dir, "config", "jeton.yml"), chart.settings)
 		c.nodes = append(c.nodes, &node{Process: p, volume: mountVolume(t, filepath.Join(p.Dir, "data"), chart.volume)})
 		t.Cleanup(p.Kill) // before its volume disappears
@@ -150,7 +150,7 @@ func (n *node) send(as credential, request, body string) response {
 	defer resp.Body.Close()
 	data, err := io.ReadAll(resp.Body)
 	if resp.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s at %s: %d %.600s", request, n.Name, resp.StatusCode, data)
+		err = fmt.Errorf("%s at %s: %d %.600s %v", request, n.Name, resp.StatusCode, data, resp.Header)
 	}
 	return response{resp.StatusCode, data, err}
 }

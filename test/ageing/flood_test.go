@@ -3,8 +3,8 @@
 package ageing
 
 import (
+	"bytes"
 	"context"
-	"net/http"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -18,12 +18,19 @@ func TestAFloodOfEditsHarmsNoOtherTeam(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, readChart(t))
 	greedy, other := &flood{team: c.newTeam("greedy")}, c.newTeam("shop")
-	edits := length(36, 5000)
+	writers := len(c.nodes)
+	if *percent > 0 {
+		writers *= 4
+	}
 
-	for _, writers := range []int{1, 4 * len(c.nodes)} {
+	for _, w := range []wave{
+		{edits: length(12, 2400), writers: 1, services: 1},
+		{edits: length(21, 2400), writers: writers, services: writers},
+		{edits: length(writers, 200), writers: writers, services: 1}, // these edits conflict, so each costs several
+	} {
 		began, slowest := time.Now(), time.Duration(0)
 		done := make(chan error, 1)
-		go func() { done <- greedy.repeat(edits/2, writers) }()
+		go func() { done <- greedy.repeat(w) }()
 		for ; len(done) == 0; time.Sleep(250 * time.Millisecond) {
 			round := time.Now()
 			other.work()
@@ -31,8 +38,8 @@ func TestAFloodOfEditsHarmsNoOtherTeam(t *testing.T) {
 			must(t, c.checkBound(floodBound))
 		}
 		must(t, <-done)
-		t.Logf("%d edits, %d at a time, took %.0f s with %d refusals; the other team's slowest round of work took %.2f s",
-			edits/2, writers, time.Since(began).Seconds(), greedy.refusals.Swap(0), slowest.Seconds())
+		t.Logf("%+v took %.0f s with %d refusals; the other team's slowest round of work took %.2f s",
+			w, time.Since(began).Seconds(), greedy.refusals.Swap(0), slowest.Seconds())
 	}
 	// The short form writes less than the bound, but twice as much as makes a snapshot due.
 	for _, n := range c.nodes {
@@ -51,23 +58,26 @@ type flood struct {
 	refusals atomic.Int64
 }
 
-// repeat sends edits to the nodes in rotation, until that many were accepted.
-func (f *flood) repeat(edits, writers int) error {
+// wave is a number of edits, which concurrent writers spread over some services.
+type wave struct{ edits, writers, services int }
+
+// repeat sends edits to the nodes in rotation, until all were accepted.
+func (f *flood) repeat(w wave) error {
 	group, ctx := errgroup.WithContext(f.t.Context())
-	group.SetLimit(writers)
-	for i := 0; i < edits && ctx.Err() == nil; i++ {
-		group.Go(func() error { return f.insist(ctx, f.node(i)) })
+	group.SetLimit(w.writers)
+	for i := 0; i < w.edits && ctx.Err() == nil; i++ {
+		group.Go(func() error { return f.insist(ctx, f.node(i), i%w.services) })
 	}
 	return group.Wait()
 }
 
 // insist retries an edit while the node refuses it for the sake of its disk, or sheds load.
-func (f *flood) insist(ctx context.Context, at *node) error {
+func (f *flood) insist(ctx context.Context, at *node, service int) error {
 	ctx, cancel := context.WithTimeout(ctx, testkit.Patience)
 	defer cancel()
 	for ; ; time.Sleep(20 * time.Millisecond) {
-		r := f.largestEdit(at)
-		if refused := r.blamesDiskOf(at) || r.status == http.StatusTooManyRequests; !refused || ctx.Err() != nil {
+		r := f.largestEdit(at, service)
+		if refused := r.blamesDiskOf(at) || bytes.Contains(r.body, []byte("es_rejected_execution_exception")); !refused || ctx.Err() != nil {
 			return r.err
 		}
 		f.refusals.Add(1)

@@ -43,14 +43,14 @@ func TestFullDisksWithoutRoomForASnapshot(t *testing.T) {
 
 func survivesFullDisks(t *testing.T, c *cluster) {
 	shop := c.newTeam("shop")
-	must(t, shop.largestEdit(c.node(0)).err)
+	must(t, shop.largestEdit(c.node(0), 0).err)
 	for _, n := range c.nodes {
 		n.fillUntil(spaceLeft)
 	}
 	c.logDisks()
 
 	for _, n := range c.nodes {
-		for change, r := range map[string]response{"a large edit": shop.largestEdit(n), "a team's new token": shop.create(n)} {
+		for change, r := range map[string]response{"a large edit": shop.largestEdit(n, 0), "a team's new token": shop.create(n)} {
 			if !r.blamesDiskOf(n) {
 				t.Fatalf("%s at %s gets %d, want a refusal that names the disk: %v", change, n.Name, r.status, r.err)
 			}
@@ -74,7 +74,7 @@ func survivesFullDisks(t *testing.T, c *cluster) {
 		n.makeRoom()
 	}
 	for _, n := range c.nodes {
-		testkit.Eventually(t, "a large edit to pass", func() error { return shop.largestEdit(n).err })
+		testkit.Eventually(t, "a large edit to pass", func() error { return shop.largestEdit(n, 0).err })
 		must(t, shop.create(n).err)
 		shop.work()
 	}

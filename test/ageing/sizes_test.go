@@ -48,6 +48,6 @@ func (c *cluster) createTokens(count int) {
 func (c *cluster) editThroughSnapshots(count int) {
 	editor := &flood{team: c.newTeam("team" + strings.ToLower(rand.Text()))}
 	_, snapshot := c.node(0).peaks()
-	must(c.t, editor.repeat(count*int(max(snapshot, 16*mib)/mib), 1))
-	must(c.t, c.node(0).send(c.admin, "DELETE /_jeton/service/"+editor.api+"-large", "").err)
+	must(c.t, editor.repeat(wave{edits: count * int(max(snapshot, 16*mib)/mib), writers: 1, services: 1}))
+	must(c.t, c.node(0).send(c.admin, "DELETE "+editor.largeServicePath(0), "").err)
 }

@@ -50,13 +50,17 @@ func (tm *team) work() {
 }
 
 // largestEdit replaces the rules of a service with new rules that nearly fill a log entry.
-func (tm *team) largestEdit(at *node) response {
+func (tm *team) largestEdit(at *node, service int) response {
 	prefix, paths := "/"+rand.Text()+strings.Repeat("x", 470), make([]string, 2000)
 	for i := range paths {
 		paths[i] = fmt.Sprint(prefix, i)
 	}
-	return at.send(tm.pipeline, "PUT /_jeton/service/"+tm.api+"-large",
+	return at.send(tm.pipeline, "PUT "+tm.largeServicePath(service),
 		`{"mode":"enforce","allow":{"paths":{"accounts":["*/*"],"paths":["`+strings.Join(paths, `","`)+`"]}}}`)
+}
+
+func (tm *team) largeServicePath(number int) string {
+	return fmt.Sprint("/_jeton/service/", tm.api, "-large", number)
 }
 
 // create makes the smallest change that adds a record.
