@@ -236,8 +236,8 @@ fleet: ## ten services as processes, through CA rotations, faults and the replac
 floods: ## what strangers can do to a node, TIME=5s each: memory, and how long its users wait
 	cd test && $(GO) test ./floods -v -count 1 -timeout $(TIMEOUT) -floods.time=$(TIME)
 
-# STORY=Week, Flood, FullDisks or Sizes runs a part, and PERCENT=10 a tenth of its length. The volumes take up to
-# 6 GiB of memory.
+# STORY=Week, Flood, FullDisks, Upgrade, Runbook or Sizes runs a part, and PERCENT=10 a tenth of its length.
+# The volumes take up to 6 GiB of memory.
 ageing: ## three nodes on the chart's volumes: a week of traffic, a flood of edits, full disks, a million tokens
 	cd test && $(GO) test ./ageing -v -count 1 -parallel 1 -timeout 6h -run '$(STORY)' -ageing.percent=$(PERCENT)
 

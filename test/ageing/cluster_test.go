@@ -34,6 +34,11 @@ type node struct {
 func startCluster(t *testing.T, chart chart, settings ...string) *cluster {
 	path, err := program()
 	must(t, err)
+	return startRelease(t, path, chart, settings...)
+}
+
+// startRelease is startCluster with the program at a path.
+func startRelease(t *testing.T, path string, chart chart, settings ...string) *cluster {
 	c := &cluster{t: t, admin: basic("elastic", programtest.Password)}
 	var seeds []string
 	for i := range 3 {
