@@ -52,6 +52,20 @@ type coverage struct {
 
 func (l *Log) coveragePath() string { return filepath.Join(l.o.CoverageDir, l.o.Name+".json") }
 
+func (l *Log) waitingPath() string { return l.coveragePath() + ".waiting" }
+
+// noteWaiting moves the coverage aside while events wait in memory, so that the next run knows if they were lost.
+// Unlike a write, a rename works on a full disk. Without a CoverageDir there is nothing to move.
+func (l *Log) noteWaiting(waiting bool) {
+	from, to := l.coveragePath(), l.waitingPath()
+	if !waiting {
+		from, to = to, from
+	}
+	if l.o.CoverageDir != "" {
+		_ = os.Rename(from, to) // if the coverage is missing, the next run reports a gap anyway
+	}
+}
+
 // resumeCoverage continues the coverage of the previous run, unless that run recorded less.
 func (l *Log) resumeCoverage() {
 	c, err := integrity.ReadJSON[coverage](l.coveragePath())
@@ -62,6 +76,9 @@ func (l *Log) resumeCoverage() {
 		}
 	} else if !c.HasSummaries {
 		c.Summaries = time.Now()
+	}
+	if os.Remove(l.waitingPath()) == nil { // the previous run has lost its queue
+		c.Since, c.Cause = time.Now(), Dropped
 	}
 	c.Kinds, c.HasSummaries = l.o.Kinds, true
 	l.setCoverage(c)

@@ -1,9 +1,15 @@
 package audit
 
 import (
+	"context"
+	"errors"
+	"log/slog"
 	"os"
 	"slices"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestASearchReportsDroppedEventsWhateverItSelects(t *testing.T) {
@@ -17,5 +23,40 @@ func TestASearchReportsDroppedEventsWhateverItSelects(t *testing.T) {
 		if err != nil || !slices.EqualFunc(found.Gaps, want, func(a, b Gap) bool { return a.Cause == b.Cause && a.Before.Equal(b.Before) }) {
 			t.Errorf("until second %d: %+v, %v", until, found.Gaps, err)
 		}
+	}
+}
+
+func TestEventsThatWereStillWaitingAtTheEndOfARunLeaveAGap(t *testing.T) {
+	for _, lost := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			var room atomic.Bool
+			o := Options{Dir: t.TempDir(), CoverageDir: t.TempDir(), Name: "audit", Kinds: 1 << SecurityConfigChange, MaxSize: 1 << 20, Logger: slog.New(slog.DiscardHandler)}
+			o.CheckSpace = func(string, int) error {
+				if !room.Load() {
+					return errors.New("the disk is nearly full")
+				}
+				return nil
+			}
+			first, err := Open(o)
+			if err != nil {
+				t.Fatal(err)
+			}
+			first.Record(Event{Kind: SecurityConfigChange, Time: time.Now()})
+			synctest.Wait()
+			room.Store(!lost)
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+			defer cancel()
+			_ = first.Close(ctx) // it fails if the event is lost
+			<-first.done
+
+			second, err := Open(o)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer second.Close(t.Context())
+			if gaps := second.gaps(Query{}); (gaps[0].Cause == Dropped) != lost {
+				t.Errorf("the event was lost: %v; the gaps are %v", lost, gaps)
+			}
+		})
 	}
 }

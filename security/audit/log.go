@@ -197,8 +197,12 @@ func (l *Log) drain() {
 // write retries until all lines are written or Close gives up. Meanwhile new events wait
 // in the queue.
 func (l *Log) write(lines []byte) bool {
-	for {
+	for waiting := false; ; {
 		rest, err := l.out.write(lines)
+		if waiting != (len(rest) > 0) {
+			waiting = !waiting
+			l.noteWaiting(waiting)
+		}
 		l.note(err)
 		if len(rest) == 0 {
 			return true
