@@ -109,6 +109,11 @@ func (c *change) put(ctx context.Context) (created bool, err error) {
 			return false, err
 		}
 	}
+	done, err := c.s.proposer.space.takeTurn(ctx, wants.accounts[0], c.settings)
+	if err != nil {
+		return false, err
+	}
+	defer done()
 	for {
 		state, err := c.target.fresh(ctx)
 		if err != nil {

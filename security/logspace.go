@@ -2,6 +2,7 @@ package security
 
 import (
 	"context"
+	"encoding/json"
 	"sync"
 
 	"golang.org/x/sync/semaphore"
@@ -9,6 +10,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/budget"
 	"jeton/internal/diskspace"
+	"jeton/internal/resource"
 )
 
 const (
@@ -17,10 +19,11 @@ const (
 	// maxUrgentService is the size up to which a service can always be narrowed, in bytes. Each edit logs the whole
 	// service, so a team could fill the log by narrowing a larger service one path at a time.
 	maxUrgentService = 64_000
-	// These limits bound the bytes of large entries that a node proposes at a time. An entry counts toward a snapshot
-	// only once it is applied, so without them any number of concurrent entries would pass the checks.
-	maxInFlightOfTeam = fsm.MaxEntry
-	maxInFlight       = 4 * maxInFlightOfTeam
+	// maxInFlight bounds the bytes of large entries that a node proposes at a time. An entry counts toward a snapshot
+	// only once it is applied, so without this limit any number of concurrent entries would pass the checks.
+	maxInFlight = 4 * fsm.MaxEntry
+	// maxInFlightOfTeam bounds the bytes of one team's large records that a node works on. A larger record goes alone.
+	maxInFlightOfTeam = 256 << 10
 )
 
 // logSpace refuses the changes that can wait, so that the log has room for the others. It lists what it refuses:
@@ -33,7 +36,7 @@ type logSpace struct {
 	directory *directory
 
 	inFlight *semaphore.Weighted
-	teams    sync.Map // name of a budget → *semaphore.Weighted, its share of inFlight
+	teams    sync.Map // name of a budget → *semaphore.Weighted; see takeTurn
 }
 
 func newLogSpace(c Config, d *directory) *logSpace {
@@ -68,23 +71,23 @@ func endsAccess(state *fsm.State, c fsm.Command) bool {
 	return false
 }
 
-// takeTurn waits until a large entry may be in flight. A team first queues behind its own entries, so that its
-// flood does not make other teams wait.
-func (l *logSpace) takeTurn(ctx context.Context, change budget.Change, size int64) (done func(), err error) {
-	name := l.directory.budgets(l.state.Current()).Of(change.Owners[0]).Name
-	share, _ := l.teams.LoadOrStore(name, semaphore.NewWeighted(maxInFlightOfTeam))
-	team := share.(*semaphore.Weighted)
-	if team.Acquire(ctx, size) != nil {
+// takeTurn makes a team's large record wait for the team's other large records at this node. Judging such a record
+// takes a core for a while, so concurrent edits would delay everybody's checks, and would fill maxInFlight.
+func (l *logSpace) takeTurn(ctx context.Context, owner string, settings resource.Settings) (done func(), err error) {
+	text, err := json.Marshal(settings)
+	if err != nil || len(text) <= largeEntry {
+		return func() {}, err
+	}
+	name := l.directory.budgets(l.state.Current()).Of(owner).Name
+	team, _ := l.teams.LoadOrStore(name, semaphore.NewWeighted(maxInFlightOfTeam))
+	return acquire(ctx, team.(*semaphore.Weighted), min(len(text), maxInFlightOfTeam))
+}
+
+func acquire(ctx context.Context, limit *semaphore.Weighted, bytes int) (release func(), err error) {
+	if limit.Acquire(ctx, int64(bytes)) != nil {
 		return nil, ErrOverloaded
 	}
-	if l.inFlight.Acquire(ctx, size) != nil {
-		team.Release(size)
-		return nil, ErrOverloaded
-	}
-	return func() {
-		l.inFlight.Release(size)
-		team.Release(size)
-	}, nil
+	return func() { limit.Release(int64(bytes)) }, nil
 }
 
 // check returns a *diskspace.Error if this node must not propose the command now. large is the result of isLarge.

@@ -3,6 +3,7 @@ package security
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/budget"
 	"jeton/internal/diskspace"
+	"jeton/security/service"
 )
 
 func TestAnOverdueSnapshotRefusesOnlyStatisticsAndLargeEntries(t *testing.T) {
@@ -42,7 +44,7 @@ func TestATeamsLargeEntriesWaitOnlyForItsOwn(t *testing.T) {
 		propose := func(owner string) (done func(), err error) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			return space.takeTurn(ctx, budget.Change{Owners: []string{owner}}, fsm.MaxEntry)
+			return space.takeTurn(ctx, owner, &service.Service{Public: []string{strings.Repeat("/x", fsm.MaxEntry/4)}})
 		}
 		done, err := propose("greedy/one")
 		if err != nil {

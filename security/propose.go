@@ -192,7 +192,7 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 func (p *proposer) commit(ctx context.Context, term uint64, c fsm.Command, change budget.Change, entry []byte) (peer.Confirmation, error) {
 	large := p.space.isLarge(c, change, len(entry))
 	if large {
-		done, err := p.space.takeTurn(ctx, change, int64(len(entry)))
+		done, err := acquire(ctx, p.space.inFlight, len(entry))
 		if err != nil {
 			return peer.Confirmation{}, err
 		}

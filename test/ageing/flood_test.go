@@ -24,9 +24,9 @@ func TestAFloodOfEditsHarmsNoOtherTeam(t *testing.T) {
 	}
 
 	for _, w := range []wave{
-		{edits: length(12, 2400), writers: 1, services: 1},
-		{edits: length(21, 2400), writers: writers, services: writers},
-		{edits: length(writers, 200), writers: writers, services: 1}, // these edits conflict, so each costs several
+		{edits: length(12, 800), writers: 1, services: 1},
+		{edits: length(21, 4100), writers: writers, services: writers},
+		{edits: length(writers, 100), writers: writers, services: 1}, // these edits conflict, so each costs several
 	} {
 		began, slowest := time.Now(), time.Duration(0)
 		done := make(chan error, 1)
