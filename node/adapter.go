@@ -17,6 +17,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/clocks"
 	"jeton/internal/clustersettings"
+	"jeton/internal/diskspace"
 	"jeton/internal/freshness"
 	"jeton/internal/integrity"
 	"jeton/security"
@@ -33,6 +34,7 @@ type adapter struct {
 	admin       *admin.Service
 	certs       *certificates
 	clock       *clocks.Clock
+	diskSpace   func() diskspace.Reading
 	cluster     atomic.Pointer[cluster.Cluster]
 	names       sync.Map                            // id → peer.Node, the latest that the state knew
 	leaving     atomic.Bool                         // this node asked to be removed
@@ -148,7 +150,11 @@ func (a *adapter) do(f func(*cluster.Cluster) error) error {
 		return security.ErrNoLeader
 	}
 	if stalled := c.DiskStalled(); stalled > 0 {
-		return &security.NotReadyError{Reason: fmt.Sprintf("the disk of this node has completed no write for %s; nothing was changed; use another node", stalled.Round(time.Second))}
+		reason := fmt.Sprintf("the disk of this node has completed no write for %s; nothing was changed; use another node", stalled.Round(time.Second))
+		if a.diskSpace().Warning(a.self.Name) != "" {
+			reason += "; the disk of path.data is probably full: see docs/operate/disk.md#a-full-disk"
+		}
+		return &security.NotReadyError{Reason: reason}
 	}
 	return f(c)
 }

@@ -199,8 +199,9 @@ func (n *Node) start(ctx context.Context) error {
 			TransportAddress: publishAddress(s.TransportPublish(), s.TransportPublishPort, peers),
 			HTTPAddress:      published,
 		},
-		opened:  make(chan struct{}),
-		closing: n.ctx.Done(),
+		opened:    make(chan struct{}),
+		closing:   n.ctx.Done(),
+		diskSpace: n.diskSpace,
 	}
 	if n.repair != nil {
 		n.adapter.withdraw()
