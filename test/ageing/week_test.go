@@ -3,6 +3,8 @@
 package ageing
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -44,16 +46,16 @@ func TestAWeekOfTrafficLeavesDiskAndStartBounded(t *testing.T) {
 	week := planWeek()
 	traffic, minutes, day := startTraffic(c, week.rule), week.minutes, week.day()
 
-	var firstDay, lastDay []time.Duration
+	var firstDay, lastDay starts
 	began := time.Now()
 	for minute := 1; minute <= minutes; minute++ {
 		traffic.playMinute(minute)
 		must(t, c.checkBound(usualBound))
 		switch {
 		case week.startIsDue(day - minute):
-			firstDay = append(firstDay, c.costOfStart())
+			firstDay.measure(c)
 		case week.startIsDue(minutes - minute):
-			lastDay = append(lastDay, c.costOfStart())
+			lastDay.measure(c)
 		}
 		if minute%day == 0 || minute == minutes {
 			t.Logf("minute %d, after %.0f s:", minute, time.Since(began).Seconds())
@@ -61,10 +63,9 @@ func TestAWeekOfTrafficLeavesDiskAndStartBounded(t *testing.T) {
 		}
 	}
 
-	ratio := slices.Max(lastDay).Seconds() / slices.Max(firstDay).Seconds()
-	t.Logf("processor time of starts: first day %v, last day %v; ratio of the slowest %.2f", firstDay, lastDay, ratio)
-	if ratio > 1.5 {
-		t.Errorf("the last day's slowest start costs %.2f times the first day's, want at most 1.5", ratio)
+	compareStarts(t, "allocated memory", firstDay.allocated, lastDay.allocated)
+	if *percent > 0 { // even processor time depends on what else the machine does
+		compareStarts(t, "processor time", firstDay.times, lastDay.times)
 	}
 	testkit.Eventually(t, "a renewal", func() bool {
 		traffic.renewIfDue(c.node(0))
@@ -79,14 +80,35 @@ func TestAWeekOfTrafficLeavesDiskAndStartBounded(t *testing.T) {
 	c.waitGreen()
 }
 
-// costOfStart kills the node without guards, and returns the processor time that it needs to serve the current state again.
-func (c *cluster) costOfStart() time.Duration {
+// starts are the costs of one day's starts. A start allocates memory for each entry that it verifies or replays.
+type starts struct {
+	times     []time.Duration
+	allocated []size
+}
+
+func compareStarts[Cost ~int64](t *testing.T, what string, firstDay, lastDay []Cost) {
+	ratio := float64(slices.Max(lastDay)) / float64(slices.Max(firstDay))
+	t.Logf("%s of starts: first day %v, last day %v; ratio of the largest %.2f", what, firstDay, lastDay, ratio)
+	if ratio > 1.5 {
+		t.Errorf("the last day's costliest start takes %.2f times the %s of the first day's, want at most 1.5", ratio, what)
+	}
+}
+
+// measure kills the node without guards, and records what it needs to serve the current state again.
+func (s *starts) measure(c *cluster) {
 	n := c.node(nodesWithGuards)
 	n.Kill()
 	n.Start(n.flags...)
 	n.Ready()
 	testkit.Eventually(c.t, n.Name+" to accept a token", func() error { return n.send(c.admin, "GET /_security/_authenticate", "").err })
-	return n.processorTime()
+	s.times = append(s.times, n.processorTime())
+
+	metrics := n.send(c.admin, "GET /metrics", "")
+	_, value, _ := strings.Cut(string(metrics.body), "\ngo_memstats_alloc_bytes_total ")
+	var allocated float64
+	_, err := fmt.Sscan(value, &allocated)
+	must(c.t, errors.Join(metrics.err, err))
+	s.allocated = append(s.allocated, size(allocated))
 }
 
 func (n *node) processorTime() time.Duration {
