@@ -1,11 +1,12 @@
 package node_test
 
 import (
-	"crypto/tls"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -13,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	goclient "jeton/client"
+	"jeton/internal/lending"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -57,27 +58,42 @@ func (g goldenLevel15) options() nodetest.Options {
 func (g goldenLevel15) verifiedRoot(t *testing.T, n *nodetest.Node) string {
 	t.Helper()
 	root, _ := story.Must(t, n, http.MethodGet, "/_jeton/service/bank/vault/_root", "").JSON(t)["root"].(string)
-	jeton, err := goclient.New(goclient.Config{URL: n.URL(), Token: goclient.Static(g.GuardToken), Dialer: testkit.Machine(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	options := goclient.GuardOptions{AutoTLS: true, Clock: testkit.Machine(t).Clock, Logger: slog.New(slog.NewTextHandler(testkit.Output(t, "a guard"), nil))}
-	guard, err := jeton.Guard("bank/vault", http.NotFoundHandler(), options)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer guard.Close()
-	var certificate *tls.Certificate
-	testkit.Eventually(t, "the guard's certificate", func() (err error) {
-		certificate, err = guard.GetCertificate(new(tls.ClientHelloInfo))
-		return err
-	})
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(root))
-	if _, err := certificate.Leaf.Verify(x509.VerifyOptions{DNSName: "vault.example", Roots: roots, CurrentTime: g.Written.Add(30 * time.Minute)}); err != nil {
+	if _, err := g.guardCertificate(t, n).Verify(x509.VerifyOptions{DNSName: "vault.example", Roots: roots, CurrentTime: g.Written.Add(30 * time.Minute)}); err != nil {
 		t.Errorf("the guard's certificate from %s: %v", n.Name, err)
 	}
 	return strings.TrimSpace(root)
+}
+
+// guardCertificate speaks the guard protocol itself. If this package's tests imported jeton/client, every module that
+// imports the server would need a replace line for the client.
+func (g goldenLevel15) guardCertificate(t *testing.T, n *nodetest.Node) *x509.Certificate {
+	t.Helper()
+	send := func(r lending.Request) (response lending.Response) {
+		body, _ := json.Marshal(r) // strings and numbers
+		a := story.Must(t, n, http.MethodPost, "/_jeton/service/bank/vault/_lease", string(body), nodetest.Bearer(g.GuardToken))
+		if err := json.Unmarshal([]byte(a.Body), &response); err != nil {
+			t.Fatal(err)
+		}
+		return response
+	}
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	public, _ := x509.MarshalPKIXPublicKey(key.Public()) // it supports P-256
+	var certificate *x509.Certificate
+	testkit.Eventually(t, "the guard's certificate", func() (err error) {
+		opened := send(lending.Request{Level: 15, TLS: &lending.CertificateRequest{Key: public}})
+		send(lending.Request{Session: opened.Session, End: true})
+		if opened.TLS == nil || opened.TLS.DER == nil {
+			return fmt.Errorf("the response has %+v", opened.TLS)
+		}
+		certificate, err = x509.ParseCertificate(opened.TLS.DER)
+		return err
+	})
+	return certificate
 }
 
 // wantRootKept checks that a caller which has the release's root still trusts the service's guards.
