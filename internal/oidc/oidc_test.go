@@ -327,6 +327,7 @@ func TestAProviderThatHangsDoesNotHoldARequest(t *testing.T) {
 	op.Set(behavior{IDToken: ann(nil), Handlers: handlers{"/userinfo": func(_ http.ResponseWriter, r *http.Request) {
 		cancel()
 		<-r.Context().Done()
+		panic(http.ErrAbortHandler) // a return would send an empty 200, which the client may still read
 	}}})
 	p := clientOf(t, op, nil)
 	a, response, _ := visit(t, p)
