@@ -81,11 +81,14 @@ func (c *Cluster) PrepareDeclared(name string) *Node {
 // starts.
 func (n *Node) reserve() {
 	n.c.t.Helper()
-	n.ports, n.fixed = nil, true
-	for _, setting := range []string{"transport.port", "http.port"} {
-		_, port, _ := net.SplitHostPort(testkit.FreeAddress(n.c.t))
-		n.ports = append(n.ports, setting+"="+port)
-	}
+	n.ports, n.fixed = n.c.freePorts(), true
+}
+
+// freePorts returns the settings for two ports that no other test takes while their node is stopped.
+func (c *Cluster) freePorts() []string {
+	c.t.Helper()
+	first := testkit.FreePorts(c.t, 2)
+	return []string{fmt.Sprint("transport.port=", first), fmt.Sprint("http.port=", first+1)}
 }
 
 func (n *Node) address() string {

@@ -217,6 +217,8 @@ func (n *Node) options(joinToken string, more ...string) (node.Options, error) {
 		ports = []string{"http.port=0", "transport.host=" + host, "transport.port=" + port, "transport.publish_host=127.0.0.1"}
 	case n.fixed:
 		ports = n.ports
+	case !testkit.IsVirtual(n.c.t): // other tests share the real network, and KeepAddress may follow
+		ports = n.c.freePorts()
 	}
 	overrides := slices.Concat([]string{"node.name=" + n.Name, "path.data=" + filepath.Join(n.Dir, "data")}, ports, n.c.opts.settings(), n.declared(more))
 	s, _, err := settings.Load(config, overrides, nil)

@@ -2,13 +2,10 @@ package testkit
 
 import (
 	"crypto/tls"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"strconv"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -96,35 +93,3 @@ func ServeTLS(t testing.TB, handler http.Handler) *httptest.Server {
 	s.Client().Transport.(*http.Transport).DialContext = Machine(t).DialContext
 	return s
 }
-
-// FreeAddress returns an address of 127.0.0.1 that is the test's own until it ends, also among
-// tests of other packages that run at the same time. It is outside the range from which the
-// system chooses ports for connections, so a node can keep it over restarts. A process takes the
-// ports in turn, because a service's url must stay unique after the subtest that chose it has ended.
-func FreeAddress(t testing.TB) string {
-	t.Helper()
-	const first, ports = 10_000, 11_000
-	at := func(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
-	for range 1000 {
-		port := first + (portOffset+int(portsTried.Add(1)))%ports
-		// Listening at a second port reserves the first one while nobody listens there.
-		reservation, err := Machine(t).Listen(at(port + ports))
-		if err != nil {
-			continue
-		}
-		if l, err := Machine(t).Listen(at(port)); err == nil {
-			l.Close()
-			t.Cleanup(func() { reservation.Close() })
-			return at(port)
-		}
-		reservation.Close()
-	}
-	t.Fatal("no port is free")
-	return ""
-}
-
-// Each process begins at a different port.
-var (
-	portOffset = rand.IntN(1 << 16)
-	portsTried atomic.Int32
-)

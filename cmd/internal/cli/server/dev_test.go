@@ -53,7 +53,9 @@ func TestNodesOfADevClusterShareNothing(t *testing.T) {
 
 func TestDevRestartsTheClusterInItsDirectory(t *testing.T) {
 	before := filepath.Join(t.TempDir(), "before")
-	first, err := planDev(before, anyPorts(2))
+	own := anyPorts(2) // no other test may take the ports between the plans
+	own.http.first, own.transport.first = uint16(testkit.FreePorts(t, 2)), uint16(testkit.FreePorts(t, 2))
+	first, err := planDev(before, own)
 	if err != nil {
 		t.Fatal(err)
 	}

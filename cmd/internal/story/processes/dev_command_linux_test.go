@@ -221,7 +221,7 @@ func takePortOfNode1(temporary string, done <-chan struct{}) net.Listener {
 func TestDevAppliesFilesToTheClusterOfAnEarlierRun(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	p.run("--data", "kept", "-f", "shop.yml", "--", "true").want(exitOK, "", "")
+	p.run(append(ownPorts(t), "--data", "kept", "-f", "shop.yml", "--", "true")...).want(exitOK, "", "")
 	p.write("more.yml", "accounts: {shop/report: {}}")
 	const list = "jeton account list shop | grep -o 'shop/[a-z]*'"
 	p.run("--data", "kept", "-f", "more.yml", "--", "sh", "-c", list).want(exitOK, "shop/report\nshop/web\n", "")

@@ -119,7 +119,7 @@ func readUntil(t *testing.T, r interface{ Read([]byte) (int, error) }, text stri
 
 func TestDevHasTheTokenService(t *testing.T) {
 	t.Parallel()
-	cmd := programtest.Command(t, "dev", "--nodes", "1", "--http-port", "0", "--transport-port", "0", "--data", t.TempDir())
+	cmd := programtest.Command(t, append([]string{"dev", "--nodes", "1", "--data", t.TempDir()}, ownPorts(t)...)...)
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -156,10 +156,21 @@ type devRun struct {
 	dir, welcome, export, join string
 }
 
+// ownPorts returns the flags of `jeton dev` for up to four nodes, on ports that are reserved for the test. A cluster
+// with --data needs them, because the system may give "any free port" to another test whenever its node does not run.
+func ownPorts(t *testing.T) []string {
+	t.Helper()
+	const nodes = 4
+	return []string{fmt.Sprint("--http-port=", testkit.FreePorts(t, nodes)), fmt.Sprint("--transport-port=", testkit.FreePorts(t, nodes))}
+}
+
 // startDev runs `jeton dev` on free ports, with its data in dir and this PATH.
 func startDev(t *testing.T, dir, path string, args ...string) devRun {
 	t.Helper()
-	cmd := programtest.Command(t, append([]string{"dev", "--http-port", "0", "--transport-port", "0", "--data", dir}, args...)...)
+	if _, err := os.Stat(filepath.Join(dir, "node0")); err != nil { // an existing cluster keeps its ports
+		args = append(ownPorts(t), args...)
+	}
+	cmd := programtest.Command(t, append([]string{"dev", "--data", dir}, args...)...)
 	cmd.Env = append(cmd.Env, "PATH="+path)
 	var log testkit.Log
 	cmd.Stderr = &log
@@ -171,13 +182,16 @@ func startDev(t *testing.T, dir, path string, args ...string) devRun {
 		t.Fatal(err)
 	}
 	d := devRun{cmd: cmd, dir: dir}
-	t.Cleanup(d.stop)
+	t.Cleanup(func() {
+		if d.stop(); t.Failed() {
+			t.Logf("jeton dev has logged:\n%s", log.String())
+		}
+	})
 	d.welcome = readUntil(t, stdout, "jeton start")
 	d.export = regexp.MustCompile(`export JETON_URL.*`).FindString(d.welcome)
 	d.join = regexp.MustCompile(`jeton node join-token.*`).FindString(d.welcome)
 	if d.join == "" {
-		d.stop()
-		t.Fatalf("jeton dev printed no join command:\n%s%s", d.welcome, log.String())
+		t.Fatalf("jeton dev printed no join command:\n%s", d.welcome)
 	}
 	return d
 }

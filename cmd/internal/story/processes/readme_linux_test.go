@@ -75,6 +75,11 @@ func TestTheTutorialStandsAlone(t *testing.T) {
 	if join := strings.Replace(reader.dev.join, reader.dev.config(3), `"$DEV_DIR/node3/config"`, 1); !strings.Contains(tutorial, join) {
 		t.Errorf("the tutorial lacks the command that jeton dev prints: %s", join)
 	}
+	t.Cleanup(func() {
+		if log, err := os.ReadFile(filepath.Join(reader.dev.dir, "node3.log")); err == nil && t.Failed() {
+			t.Logf("node3 has logged:\n%s", log)
+		}
+	})
 	browser := filepath.Join(t.TempDir(), "browser")
 	testkit.WriteFile(t, browser, curlAsBrowser)
 	reader.paste(fmt.Sprintf("chmod +x '%s'; export BROWSER='%[1]s'; unset JETON_TOKEN", browser))
