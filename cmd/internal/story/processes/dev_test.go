@@ -119,16 +119,8 @@ func readUntil(t *testing.T, r interface{ Read([]byte) (int, error) }, text stri
 
 func TestDevHasTheTokenService(t *testing.T) {
 	t.Parallel()
-	cmd := programtest.Command(t, append([]string{"dev", "--nodes", "1", "--data", t.TempDir()}, ownPorts(t)...)...)
-	stdout, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = cmd.Process.Kill() }()
-	url := regexp.MustCompile(`http://127\.0\.0\.1:\d+`).FindString(readUntil(t, stdout, "jeton token revoke"))
+	dev := startDev(t, t.TempDir(), os.Getenv("PATH"), "--nodes", "1")
+	url := regexp.MustCompile(`http://127\.0\.0\.1:\d+`).FindString(dev.welcome)
 	status, body, err := programtest.SendAs(http.MethodPost, url+"/_security/oauth2/token", "elastic", programtest.Password, `{"grant_type":"client_credentials"}`)
 	if err != nil || status != http.StatusOK {
 		t.Fatalf("a token of elastic's: %v %d %s", err, status, body)
@@ -142,10 +134,10 @@ func TestDevHasTheTokenService(t *testing.T) {
 	if status, body, err := programtest.Send(http.MethodGet, url+authenticate, granted.Token); err != nil || status != http.StatusOK {
 		t.Errorf("the token: %v %d %s", err, status, body)
 	}
-	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
+	if err := dev.cmd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}
-	if err := cmd.Wait(); err != nil {
+	if err := dev.cmd.Wait(); err != nil {
 		t.Errorf("Ctrl-C: %v", err)
 	}
 }
@@ -172,8 +164,7 @@ func startDev(t *testing.T, dir, path string, args ...string) devRun {
 	}
 	cmd := programtest.Command(t, append([]string{"dev", "--data", dir}, args...)...)
 	cmd.Env = append(cmd.Env, "PATH="+path)
-	var log testkit.Log
-	cmd.Stderr = &log
+	cmd.Stderr = testkit.Output(t, "jeton dev")
 	stdout, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -182,11 +173,7 @@ func startDev(t *testing.T, dir, path string, args ...string) devRun {
 		t.Fatal(err)
 	}
 	d := devRun{cmd: cmd, dir: dir}
-	t.Cleanup(func() {
-		if d.stop(); t.Failed() {
-			t.Logf("jeton dev has logged:\n%s", log.String())
-		}
-	})
+	t.Cleanup(d.stop)
 	d.welcome = readUntil(t, stdout, "jeton start")
 	d.export = regexp.MustCompile(`export JETON_URL.*`).FindString(d.welcome)
 	d.join = regexp.MustCompile(`jeton node join-token.*`).FindString(d.welcome)

@@ -10,7 +10,7 @@ import (
 	"jeton/node/settings"
 )
 
-// Linux gives the ports from this one upwards to whoever asks for any port, unless it is configured otherwise.
+// By default, Linux gives a listener on port 0 this port or a higher one.
 const firstEphemeralPort = 32768
 
 func TestNoOtherTestGetsThePortsOfAStoppedNode(t *testing.T) {

@@ -77,7 +77,7 @@ func TestTheTutorialStandsAlone(t *testing.T) {
 	}
 	t.Cleanup(func() {
 		if log, err := os.ReadFile(filepath.Join(reader.dev.dir, "node3.log")); err == nil && t.Failed() {
-			t.Logf("node3 has logged:\n%s", log)
+			testkit.ShowLog(t, "node3", string(log))
 		}
 	})
 	browser := filepath.Join(t.TempDir(), "browser")
