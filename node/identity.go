@@ -28,6 +28,7 @@ const (
 	passwordFile  = "initial_password"
 	raftDir       = "raft"
 	raftLog       = "raft/raft.db"
+	savedDir      = "raft.saved" // the state that a node had in memory when it lost its log; only a recovery reads it
 )
 
 // phase is how far a data directory has come. It only moves forward, and each phase is
@@ -149,7 +150,7 @@ func (id *identity) errRemoved() error {
 }
 
 // secretNames match files with secrets of the cluster, unfinished writes included.
-var secretNames = []string{keyFile, bootstrapFile, joinFile, passwordFile, repairFile, raftDir, recoveredDir, salvagedDir, keptPrefix + "*", ".*.tmp"}
+var secretNames = []string{keyFile, bootstrapFile, joinFile, passwordFile, repairFile, raftDir, savedDir, recoveredDir, salvagedDir, keptPrefix + "*", ".*.tmp"}
 
 // erase deletes the cluster's secrets from the directory of a node that was removed. The
 // phase is on disk by then, so the next start finishes an erasure that was interrupted.

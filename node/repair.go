@@ -203,10 +203,7 @@ func (n *Node) repairRequest() (cluster peer.JoinToken, request peer.RepairReque
 
 // lockDamaged keeps a second process from using a damaged store, whose log cannot be locked as usual.
 func lockDamaged(id *identity) (unlock func(), err error) {
-	if err := os.MkdirAll(id.path(raftDir), 0o700); err != nil {
-		return nil, err
-	}
-	unlock, _, err = localfile.LockForEdit(id.path(raftLog))
+	unlock, _, err = localfile.LockForEdit(id.path(repairFile))
 	if errors.Is(err, localfile.ErrLocked) {
 		err = fmt.Errorf("%s is in use: is another jeton running on the same path.data?", id.path(raftDir))
 	}

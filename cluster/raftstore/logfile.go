@@ -104,8 +104,10 @@ func (l *checkedLog) write(transaction func() error) error {
 // checkName fails unless the next start would find the open file.
 func (l *checkedLog) checkName() error {
 	switch named, err := os.Stat(l.path); {
+	case errors.Is(err, fs.ErrNotExist) && surelyLinked(l.file):
+		return l.fail(integrity.ErrMoved)
 	case errors.Is(err, fs.ErrNotExist):
-		return l.fail(errors.New("it was deleted"))
+		return l.fail(integrity.ErrDeleted)
 	case err == nil && !os.SameFile(named, l.opened):
 		return l.fail(errors.New("it was replaced"))
 	}

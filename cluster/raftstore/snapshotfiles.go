@@ -195,8 +195,8 @@ func (s *checkedSnapshots) examine() {
 
 // Create implements raft.SnapshotStore.
 func (s *checkedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
-	// Raft would create a deleted data directory again.
-	if _, err := os.Stat(filepath.Dir(filepath.Dir(s.dir))); err != nil {
+	// Raft would create a deleted directory again, or write to the mount point of a volume that is away.
+	if err := s.log.checkName(); err != nil {
 		return nil, err
 	}
 	sink, err := s.syncedSnapshots.Create(version, index, term, conf, confIndex, trans)

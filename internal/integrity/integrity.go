@@ -83,6 +83,15 @@ func WriteJSON[T any](path string, object T) error {
 // ErrUnreadable is the problem of data that the disk cannot return.
 var ErrUnreadable = errors.New("it cannot be read")
 
+// The problems of an open log that is no longer at its path. A log that was only moved may come back.
+var (
+	ErrDeleted = errors.New("it was deleted")
+	ErrMoved   = errors.New("it was moved, or its volume was unmounted")
+)
+
+// Is reports whether the damage has that problem, for errors.Is. It compares texts, because a Damage is stored.
+func (d *Damage) Is(problem error) bool { return d.Problem == problem.Error() }
+
 // IsUnreadable reports whether a read has failed because the data is lost. Other errors, such as a missing
 // permission, say nothing about the data.
 func IsUnreadable(err error) bool {
