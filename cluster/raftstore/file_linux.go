@@ -7,7 +7,11 @@ import (
 )
 
 // dropFromCache asks the kernel to forget the file's clean pages. It keeps those that are mapped.
-func dropFromCache(file *os.File) { _ = unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED) }
+func dropFromCache(file *os.File) {
+	if raw, err := file.SyscallConn(); err == nil { // unlike Fd, it is safe while the store closes
+		_ = raw.Control(func(fd uintptr) { _ = unix.Fadvise(int(fd), 0, 0, unix.FADV_DONTNEED) })
+	}
+}
 
 // surelyLinked reports true only if an open file still has a name. Unlike os.Stat, it does not ask for the file's
 // times, which would make Linux store a new time at the next write.

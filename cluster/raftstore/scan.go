@@ -27,6 +27,8 @@ type scan struct {
 	inUse uint64
 	// keep, unless it is nil, gets every intact entry.
 	keep func(*raft.Log)
+	// uncached makes the reads come from the disk, except for the pages that bbolt has mapped.
+	uncached bool
 
 	snapshot *storedSnapshot   // the newest intact one, or nil
 	others   []*storedSnapshot // the states of those that are older were not read
@@ -59,6 +61,9 @@ func failedRead(err error) bool {
 
 // readSnapshots reads states until it finds an intact one. It copies them to pace.
 func (s *scan) readSnapshots(pace io.Writer) error {
+	if s.uncached {
+		forgetCached(filepath.Join(s.dir, snapshotsDir))
+	}
 	found, err := listSnapshots(filepath.Join(s.dir, snapshotsDir))
 	if err != nil {
 		return err
@@ -80,6 +85,9 @@ func (s *scan) readSnapshots(pace io.Writer) error {
 
 // readLog reads the entries, the term and the vote. It copies the entries to pace. Damage is not an error.
 func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
+	if s.uncached {
+		dropFromCache(file)
+	}
 	meta, metaErr := boltfile.ReadMeta(file)
 	info, err := file.Stat() // afterwards, because the file of a running node grows
 	if err != nil {

@@ -70,8 +70,7 @@ func (s *Store) rescan(pace io.Writer, beforeLog func()) (*scan, error) {
 	if err := l.use(l.checkName); err != nil {
 		return nil, err
 	}
-	found := &scan{dir: filepath.Dir(l.path), required: l.required.Load(), inUse: s.SnapshotEnd()}
-	s.forgetCached()
+	found := &scan{dir: filepath.Dir(l.path), required: l.required.Load(), inUse: s.SnapshotEnd(), uncached: true}
 	if err := found.readSnapshots(pace); err != nil {
 		return nil, err
 	}
@@ -80,13 +79,15 @@ func (s *Store) rescan(pace io.Writer, beforeLog func()) (*scan, error) {
 	return found, found.readLog(l.file, pace)
 }
 
-// forgetCached makes the next reads come from the disk, except for the pages that bbolt has mapped.
-func (s *Store) forgetCached() {
-	states, _ := filepath.Glob(filepath.Join(s.dir, "*", stateFile)) // the pattern is valid, or matches nothing
-	for _, path := range append(states, s.file.path) {
-		if file, err := os.Open(path); err == nil {
-			dropFromCache(file)
-			_ = file.Close()
+// forgetCached drops the snapshots in dir from the page cache.
+func forgetCached(dir string) {
+	snapshots, _ := listSnapshots(dir) // the scan meets the same error
+	for _, snapshot := range snapshots {
+		for _, name := range []string{metaFile, stateFile} {
+			if file, err := os.Open(filepath.Join(snapshot.dir, name)); err == nil {
+				dropFromCache(file)
+				_ = file.Close()
+			}
 		}
 	}
 }
