@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -74,6 +75,20 @@ func needsResolver(host string) bool {
 func resolverFailed(err error) bool {
 	var dns *net.DNSError
 	return errors.As(err, &dns) && !dns.IsNotFound
+}
+
+// confirmingLookup returns a lookup that confirms "no such host" with StrictErrors. Without that option, Go reports
+// only one query's error, which can hide a SERVFAIL for a search domain or for the other address family. The first
+// attempt is not strict, because one broken search domain would then make every name fail.
+func confirmingLookup(r *net.Resolver) lookupFunc {
+	// Only Go's resolver has StrictErrors. Outside of Linux, it may not know the system's name servers.
+	strict := &net.Resolver{StrictErrors: true, PreferGo: r.PreferGo || runtime.GOOS == "linux", Dial: r.Dial}
+	return func(ctx context.Context, network, host string) ([]netip.Addr, error) {
+		if found, err := r.LookupNetIP(ctx, network, host); err == nil || resolverFailed(err) {
+			return found, err
+		}
+		return strict.LookupNetIP(ctx, network, host)
+	}
 }
 
 // Refresh looks up a host in the background, so that its addresses are known before they are needed.

@@ -30,7 +30,7 @@ type lookedUpNodes struct {
 }
 
 func newNodeDialer(plain *net.Dialer, config Config, nodes func() []*url.URL) *nodeDialer {
-	lookup := cmp.Or(plain.Resolver, net.DefaultResolver).LookupNetIP
+	lookup := confirmingLookup(cmp.Or(plain.Resolver, net.DefaultResolver))
 	return &nodeDialer{plain: plain, nodes: nodes, cache: newDNSCache(lookup, plain.DialContext, config.DNSFile, cmp.Or(config.Logger, slog.Default()))}
 }
 

@@ -78,7 +78,7 @@ func (c *dnsCache) dialFirst(ctx context.Context, network string, addresses []ne
 	if late != nil {
 		resolved = late.done
 	}
-	for untried, failed := addresses, 0; failed < len(addresses); {
+	for untried, failed := alternateFamilies(addresses), 0; failed < len(addresses); {
 		var next <-chan time.Time
 		if len(untried) > 0 {
 			go try(untried[0])
@@ -91,9 +91,19 @@ func (c *dnsCache) dialFirst(ctx context.Context, network string, addresses []ne
 			first, failed = cmp.Or(first, err), failed+1
 		case <-resolved:
 			found := mergeAddresses(late.found, nil)
-			addresses, untried, resolved = slices.Concat(addresses, found), slices.Concat(found, untried), nil
+			addresses, untried, resolved = slices.Concat(addresses, found), slices.Concat(alternateFamilies(found), untried), nil
 		case <-next:
 		}
 	}
 	return nil, first
+}
+
+// alternateFamilies interleaves IPv6 and IPv4, as in RFC 8305. It keeps the first address, and each family's order.
+func alternateFamilies(addresses []netip.Addr) (ordered []netip.Addr) {
+	for rest, i := slices.Clone(addresses), 0; len(rest) > 0; {
+		taken := rest[i]
+		ordered, rest = append(ordered, taken), slices.Delete(rest, i, i+1)
+		i = max(0, slices.IndexFunc(rest, func(a netip.Addr) bool { return a.Is4() != taken.Is4() }))
+	}
+	return ordered
 }

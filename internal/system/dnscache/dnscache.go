@@ -7,6 +7,7 @@ package dnscache
 import (
 	"context"
 	"log/slog"
+	"net"
 	"net/netip"
 
 	"jeton/internal/system/machine"
@@ -20,7 +21,15 @@ type Cache = dnsCache
 
 // New returns a Cache for a machine's resolver. If file is "", the addresses stay in memory.
 func New(on machine.Machine, file string, log *slog.Logger) *Cache {
-	return newDNSCache(on.LookupNetIP, on.DialContext, file, log)
+	return newDNSCache(Lookup(on), on.DialContext, file, log)
+}
+
+// Lookup returns a machine's uncached lookup function, whose errors ResolverFailed can classify.
+func Lookup(on machine.Machine) lookupFunc {
+	if on.Network != nil {
+		return on.LookupNetIP
+	}
+	return confirmingLookup(net.DefaultResolver)
 }
 
 // Stored returns the addresses that a cache's file has for a host.

@@ -20,6 +20,7 @@ const (
 	nodeName = "node0.test"
 	// The node accepts connections at the first two addresses.
 	oldIP, newIP, refusingIP, hangingIP = "10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"
+	workingIPv6, hangingIPv6            = "fd00::1", "fd00::4"
 )
 
 // caller is a process that dials one node by its name.
@@ -94,7 +95,7 @@ func connect(ctx context.Context, _, address string) (net.Conn, error) {
 	switch ip, _, _ := net.SplitHostPort(address); ip {
 	case refusingIP:
 		return nil, syscall.ECONNREFUSED
-	case hangingIP:
+	case hangingIP, hangingIPv6:
 		<-ctx.Done()
 		return nil, ctx.Err()
 	default:
@@ -215,5 +216,16 @@ func TestADamagedFileIsReplaced(t *testing.T) {
 				c.Errorf("after %q, the file has %v", damaged, stored)
 			}
 		}
+	})
+}
+
+func TestABrokenAddressFamilyDelaysADialOnlyOnce(t *testing.T) {
+	tell(t, func(c *caller) {
+		c.resolver(at(hangingIPv6, hangingIPv6, hangingIPv6, newIP))
+		c.reaches(newIP, attemptDelay)
+		c.resolver(at(workingIPv6, hangingIP, hangingIP, hangingIP))
+		c.reaches(workingIPv6, 0)
+		c.resolver(failure) // the cached addresses begin with IPv4
+		c.reaches(workingIPv6, attemptDelay)
 	})
 }

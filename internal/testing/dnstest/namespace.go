@@ -12,7 +12,7 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-// insideEnv is set for the test binary that runs in the namespaces.
+// insideEnv is set for the test binary that runs in the namespaces. It names the directory of their resolv.conf.
 const insideEnv = "JETON_TEST_OWN_RESOLVER"
 
 // setup runs in the new namespaces, so its mounts are invisible to the rest of the machine. The C library would
@@ -56,7 +56,7 @@ func run(t *testing.T, story func(*Server), started func()) {
 	testkit.WriteFile(t, filepath.Join(dir, "nsswitch.conf"), "hosts: files dns\n")
 	isolated := func(program string) *exec.Cmd {
 		cmd := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--net", "--mount", "--propagation", "private", "sh", "-c", setup, dir, program)
-		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "TMPDIR=" + os.TempDir(), "SLOW_TESTS=" + os.Getenv("SLOW_TESTS"), insideEnv + "=1"}
+		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "TMPDIR=" + os.TempDir(), "SLOW_TESTS=" + os.Getenv("SLOW_TESTS"), insideEnv + "=" + dir}
 		return cmd
 	}
 	if out, err := isolated("true").CombinedOutput(); err != nil {

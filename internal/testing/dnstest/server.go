@@ -3,6 +3,9 @@ package dnstest
 import (
 	"net"
 	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 
@@ -13,10 +16,11 @@ const serverIP = "127.0.0.53"
 
 // Server is a DNS server. It responds with "no such host" for every name that was not added.
 type Server struct {
-	mu     sync.Mutex
-	names  map[string]netip.Addr // each name ends with a dot
-	last   netip.Addr            // the address that Add has last chosen
-	silent bool
+	mu      sync.Mutex
+	names   map[string]netip.Addr // each name ends with a dot
+	last    netip.Addr            // the address that Add has last chosen
+	silent  bool
+	failing string // see Fail
 }
 
 func serve(t *testing.T) *Server {
@@ -57,6 +61,20 @@ func (s *Server) Remove(name string) {
 	delete(s.names, name+".")
 }
 
+// Configure replaces the search list and the options in the story's private resolv.conf. Call it before any lookup.
+func (s *Server) Configure(t *testing.T, lines string) {
+	if err := os.WriteFile(filepath.Join(os.Getenv(insideEnv), "resolv.conf"), []byte("nameserver "+serverIP+"\n"+lines+"\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Fail makes the server respond with SERVFAIL to the A queries below one domain. The domain "" ends the failure.
+func (s *Server) Fail(domain string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failing = domain
+}
+
 // Silence makes the server drop all queries, so that lookups hang until their timeout.
 func (s *Server) Silence() { s.setSilent(true) }
 
@@ -79,7 +97,9 @@ func (s *Server) respond(query []byte) []byte {
 	}
 	m.Response, m.Authoritative, m.RecursionAvailable = true, true, true
 	q := m.Questions[0]
-	if address, found := s.names[q.Name.String()]; !found {
+	if q.Type == dnsmessage.TypeA && strings.HasSuffix(q.Name.String(), "."+s.failing+".") {
+		m.RCode = dnsmessage.RCodeServerFailure
+	} else if address, found := s.names[q.Name.String()]; !found {
 		m.RCode = dnsmessage.RCodeNameError
 	} else if q.Type == dnsmessage.TypeA {
 		m.Answers = []dnsmessage.Resource{{Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class}, Body: &dnsmessage.AResource{A: address.As4()}}}
