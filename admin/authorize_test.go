@@ -197,6 +197,7 @@ var withoutIdentity = map[string]string{
 	"VoterStatus":          "/readyz is open; names of nodes only, asked for once in a second",
 	"CACertificates":       "a certificate is public",
 	"LoginInfo":            "a command asks before it sends its token, and this names nobody",
+	"PreviousUUIDs":        "a machine asks before it sends its token, and this names nobody",
 	"Topics":               "other nodes ask, over mutual TLS",
 	"BootstrapCluster":     "the node itself, before there is a user",
 	"AdmitNode":            "the join token is the credential",

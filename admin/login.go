@@ -14,3 +14,6 @@ func (s *Service) LoginInfo() (clusterUUID string, available bool, err error) {
 	}
 	return state.Cluster().UUID, state.Level() >= fsm.PeopleLevel, nil
 }
+
+// PreviousUUIDs returns the UUIDs of the clusters from which this cluster was recovered or restored.
+func (s *Service) PreviousUUIDs() []string { return s.state.Current().Lineage() }

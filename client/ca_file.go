@@ -33,9 +33,9 @@ type caFile struct {
 }
 
 // followCA returns a transport like base that trusts the certificates in a file, or those of the system if path is "".
-func followCA(path string, base *http.Transport, log *slog.Logger) (http.RoundTripper, error) {
+func followCA(path string, base *http.Transport, nodes *nodeList, log *slog.Logger) (http.RoundTripper, error) {
 	if path == "" {
-		return &caTransport{file: &caFile{log: log}, current: base}, nil
+		return &caTransport{file: &caFile{log: log}, nodes: nodes, current: base}, nil
 	}
 	text, err := readText(path)
 	if err != nil {
@@ -47,12 +47,13 @@ func followCA(path string, base *http.Transport, log *slog.Logger) (http.RoundTr
 	}
 	base.TLSClientConfig.RootCAs = roots
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		nodes.checkConnections(base)
 		return base, nil // a pipe, such as a shell's <(command), can be read only once
 	}
 	if absolute, err := filepath.Abs(path); err == nil { // the program may change its directory
 		path = absolute
 	}
-	return &caTransport{file: &caFile{path: path, log: log, text: text, roots: roots, digests: digests, checked: time.Now()}, current: base}, nil
+	return &caTransport{file: &caFile{path: path, log: log, text: text, roots: roots, digests: digests, checked: time.Now()}, nodes: nodes, current: base}, nil
 }
 
 // parseCAs returns the certificates, or nil if there are none, their fingerprints, and whether the text ends
@@ -128,13 +129,15 @@ func (f *caFile) reload() error {
 	return nil
 }
 
-// caTransport replaces its transport when the CA file changes. No further request then uses a connection that
+// caTransport replaces its transport when the CA file or the cluster changes. No further request then uses a connection that
 // a dropped CA has verified, while requests in progress finish.
 type caTransport struct {
-	file *caFile
+	file  *caFile
+	nodes *nodeList
 
 	mu      sync.Mutex
 	current *http.Transport
+	cluster string // for which current checks its connections
 }
 
 // RoundTrip implements [http.RoundTripper].
@@ -165,9 +168,11 @@ func (t *caTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 func (t *caTransport) transportWithin(maxAge time.Duration) *http.Transport {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if roots, retired := t.file.rootsWithin(maxAge), t.current; roots != retired.TLSClientConfig.RootCAs {
-		t.current = retired.Clone()
+	cluster := t.nodes.clusterUUID()
+	if roots, retired := t.file.rootsWithin(maxAge), t.current; roots != retired.TLSClientConfig.RootCAs || cluster != t.cluster {
+		t.current, t.cluster = retired.Clone(), cluster
 		t.current.TLSClientConfig.RootCAs = roots
+		t.nodes.checkConnections(t.current)
 		go retired.CloseIdleConnections() // also closes those that become idle later; closing one can block
 	}
 	return t.current
@@ -175,7 +180,7 @@ func (t *caTransport) transportWithin(maxAge time.Duration) *http.Transport {
 
 // clone returns a transport that follows the same file, and shares no connection.
 func (t *caTransport) clone() *caTransport {
-	return &caTransport{file: t.file, current: t.transportWithin(caCheckEvery).Clone()}
+	return &caTransport{file: t.file, nodes: t.nodes, current: t.transportWithin(caCheckEvery).Clone()}
 }
 
 // CloseIdleConnections is called by [http.Client.CloseIdleConnections].

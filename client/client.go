@@ -93,6 +93,7 @@ type Client struct {
 
 // New returns a Client. It does not contact the cluster.
 func New(config Config) (*Client, error) {
+	nodes := listOf()
 	locatesCA := config.Locate != nil && config.CAFile == ""
 	if config.Locate != nil {
 		at, err := config.Locate()
@@ -100,6 +101,7 @@ func New(config Config) (*Client, error) {
 			return nil, err
 		}
 		config.URL, config.CAFile = at.URL, cmp.Or(config.CAFile, at.CAFile)
+		nodes.cluster.Store(&at.ClusterUUID)
 	}
 	switch {
 	case strings.TrimSpace(config.URL) == "":
@@ -111,14 +113,14 @@ func New(config Config) (*Client, error) {
 	case config.Transport != nil && config.CAFile != "":
 		return nil, errors.New("jeton: a CA file and a transport exclude each other: configure the CA in the transport")
 	}
-	c := &Client{nodes: listOf(), transport: config.Transport, token: config.Token, user: config.User, password: func() Secret { return config.Password }}
+	c := &Client{nodes: nodes, transport: config.Transport, token: config.Token, user: config.User, password: func() Secret { return config.Password }}
 	c.nodes.locate = config.Locate
 	if err := c.nodes.set(config.URL); err != nil {
 		return nil, err
 	}
 	if c.transport == nil {
 		var err error
-		if c.transport, err = newTransport(config, c.nodes.all); err != nil {
+		if c.transport, err = newTransport(config, nodes); err != nil {
 			return nil, err
 		}
 	}
@@ -144,7 +146,7 @@ func parseNode(address string) (*url.URL, error) {
 	return u, nil
 }
 
-func newTransport(config Config, nodes func() []*url.URL) (http.RoundTripper, error) {
+func newTransport(config Config, nodes *nodeList) (http.RoundTripper, error) {
 	// Otherwise each idle connection to a vanished node would make one request wait for its timeout.
 	keepAlive := net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 5 * time.Second, Count: 3}
 	if config.Dialer == nil {
@@ -161,13 +163,14 @@ func newTransport(config Config, nodes func() []*url.URL) (http.RoundTripper, er
 		DisableCompression:    true,
 	}
 	if plain, ok := config.Dialer.(*net.Dialer); ok { // a different dialer, such as a tunnel, may resolve names elsewhere
-		d := newNodeDialer(plain, config, nodes)
+		d := newNodeDialer(plain, config, nodes.all)
 		transport.DialContext, transport.Proxy = d.dial, d.proxy
 	}
 	if config.CAFile == "" && config.Locate == nil {
 		return transport, nil
 	}
-	return followCA(config.CAFile, transport, cmp.Or(config.Logger, slog.Default()))
+	nodes.dial = transport.DialContext
+	return followCA(config.CAFile, transport, nodes, cmp.Or(config.Logger, slog.Default()))
 }
 
 // Do sends any request of the API, with failover. The request's URL is a path, such as

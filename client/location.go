@@ -14,8 +14,14 @@ import (
 	"time"
 )
 
-// A Location says where a cluster is at one moment. Its fields are as in [Config].
-type Location struct{ URL, CAFile string }
+// A Location says where a cluster is at one moment.
+type Location struct {
+	URL, CAFile string // as in [Config]
+
+	// ClusterUUID, if set, makes the default transport treat a node as unreachable unless its cluster has this UUID,
+	// or had it before a recovery or a restore. Separate several UUIDs by commas.
+	ClusterUUID string
+}
 
 // Pin retries for a second, which is enough for another process to replace a few files.
 const pinAttempts, pinPause = 20, 50 * time.Millisecond
@@ -27,14 +33,20 @@ var errRelocated = errors.New("the nodes' addresses have just changed")
 type nodeList struct {
 	locate func() (Location, error) // nil if the list never changes
 	ca     *caFile                  // nil unless the Location names the CA file
+	dial   dialFunc                 // of the default transport, without checkConnections
 
-	mu     sync.Mutex // keeps an older Location from replacing a newer Location
-	latest atomic.Pointer[[]*url.URL]
+	mu      sync.Mutex // keeps an older Location from replacing a newer Location
+	latest  atomic.Pointer[[]*url.URL]
+	cluster atomic.Pointer[string]
 }
+
+// clusterUUID returns the ClusterUUID of the latest Location.
+func (l *nodeList) clusterUUID() string { return *l.cluster.Load() }
 
 func listOf(nodes ...*url.URL) *nodeList {
 	l := new(nodeList)
 	l.latest.Store(&nodes)
+	l.cluster.Store(new(string))
 	return l
 }
 
@@ -71,6 +83,7 @@ func (l *nodeList) refresh() ([]*url.URL, error) {
 	if l.ca != nil {
 		l.ca.switchTo(at.CAFile)
 	}
+	l.cluster.Store(&at.ClusterUUID)
 	err = l.set(at.URL)
 	return l.all(), err
 }
@@ -78,13 +91,17 @@ func (l *nodeList) refresh() ([]*url.URL, error) {
 // hostPorts returns the addresses in the form in which members publish them.
 func (l *nodeList) hostPorts() (addresses []string) {
 	for _, node := range l.all() {
-		usual := "443"
-		if node.Scheme == "http" {
-			usual = "80"
-		}
-		addresses = append(addresses, net.JoinHostPort(node.Hostname(), cmp.Or(node.Port(), usual)))
+		addresses = append(addresses, hostPort(node))
 	}
 	return addresses
+}
+
+func hostPort(node *url.URL) string {
+	usual := "443"
+	if node.Scheme == "http" {
+		usual = "80"
+	}
+	return net.JoinHostPort(node.Hostname(), cmp.Or(node.Port(), usual))
 }
 
 // pinKey, in a context, has the nodes of one list that may get the context's requests.

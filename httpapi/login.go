@@ -28,7 +28,11 @@ func (s *server) asksForLoginPage(hr *http.Request) bool {
 
 func (s *server) loginInfo(context.Context, *request) (answer, error) {
 	uuid, available, err := s.admin.LoginInfo()
-	return ok(object{{"cluster_uuid", uuid}, {"available", available}}), err
+	info := object{{"cluster_uuid", uuid}, {"available", available}}
+	if previous := s.admin.PreviousUUIDs(); len(previous) > 0 {
+		info = append(info, object{{"former_cluster_uuids", previous}}...)
+	}
+	return ok(info), err
 }
 
 func (s *server) redeemLoginCode(ctx context.Context, r *request) (answer, error) {

@@ -60,7 +60,7 @@ func classOf(r *request, proven bool) overload.Class {
 		return overload.Other
 	case rt.isCheck():
 		return overload.Check
-	case rt.probe:
+	case rt.probe, rt.path == loginInfoPath: // a guard's new connection waits for that response
 		return overload.Probe
 	case proven && (rt.path == GuardLeaseRoute || r.mayRevoke()):
 		return overload.Urgent

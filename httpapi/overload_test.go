@@ -105,6 +105,7 @@ func TestOnlyASessionOrAValidCredentialMakesARequestUrgent(t *testing.T) {
 			{http.MethodGet, "/_security/user/mary", "Authorization: " + asElastic, overload.Other},
 			{http.MethodGet, gatewayPath, asWorker, overload.Check},
 			{http.MethodHead, "/readyz", asWorker, overload.Probe},
+			{http.MethodGet, "/_jeton/login/info", asWorker, overload.Probe},
 			{http.MethodGet, "/no/such/path", asWorker, overload.Other},
 		} {
 			if got := n.classOf(c.method, c.uri, c.header); got != c.want {

@@ -105,6 +105,7 @@ components:
       required: [cluster_uuid, available]
       properties:
         cluster_uuid: {type: string}
+        former_cluster_uuids: {type: array, items: {type: string}, description: The clusters from which this cluster was recovered or restored.}
         available: {type: boolean, description: It is false until all nodes run a release that has sign-ins.}
     LoginCode:
       type: object

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	jetonclient "jeton/client"
@@ -35,9 +36,11 @@ type Client struct {
 	urlFile    string // has the nodes' addresses; "" if a flag or a variable has them
 	URLFromEnv bool   // JETON_URL has the nodes' addresses
 
-	emptyCredential string // a credential's flag or variable that was given without a value
-	cas             []byte // the content of the CA file, which may be a pipe; nil for the system's CAs
-	remembered      bool   // the addresses are those that `jeton login` has remembered
+	emptyCredential string    // a credential's flag or variable that was given without a value
+	cas             []byte    // the content of the CA file, which may be a pipe; nil for the system's CAs
+	remembered      bool      // the addresses are those that `jeton login` has remembered
+	sessionCluster  string    // see RequireCluster
+	checkedHosts    *sync.Map // the hosts that have stated sessionCluster
 }
 
 // to returns a copy of c for other nodes.
@@ -81,6 +84,9 @@ func LongRunning(ctx context.Context) context.Context {
 
 // RoundTrip sends a request to one node, for c.API.
 func (c *Client) RoundTrip(req *http.Request) (response *http.Response, err error) {
+	if err := c.checkCluster(req); err != nil {
+		return nil, err
+	}
 	req = req.Clone(req.Context())
 	if c.Authorization != "" {
 		req.Header.Set("Authorization", c.Authorization)

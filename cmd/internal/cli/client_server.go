@@ -29,6 +29,12 @@ func (p *Program) ServerClient(f ClientFlags, token jetonclient.Source, allow fu
 		if c.Nodes, err = allowedURLs(config.URL, allow); err != nil {
 			return nil, err
 		}
+		if f.SendsSession && len(c.Nodes) > 1 { // CheckedSession checks only one address
+			config.Locate = func() (jetonclient.Location, error) {
+				s, _ := p.storedSession(c) // CheckedSession reports the error
+				return jetonclient.Location{URL: config.URL, ClusterUUID: s.ClusterUUID}, nil
+			}
+		}
 	} else {
 		config.DNSFile = f.Enrolled.DNSFile()
 		locate := f.Enrolled.Locator(log)

@@ -46,6 +46,8 @@ type ClientFlags struct {
 	// Enrolled is set by --identity, which takes the place of JETON_CACERT even if the directory has no CA.
 	// Only ServerClient uses the directory.
 	Enrolled Directory
+	// SendsSession makes ServerClient fail over only within the cluster of the stored session.
+	SendsSession bool
 
 	// SignedInFlags sets these. They are apart from url and caCert, because a command for copying needs neither.
 	rememberedURL, rememberedCA string

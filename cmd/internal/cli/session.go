@@ -9,12 +9,14 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 
 	"jeton/internal/system/localfile"
 )
@@ -164,5 +166,36 @@ func (p *Program) UseSession(ctx context.Context, c *Client) error {
 		return fmt.Errorf("%w, so your token was not sent to %s; sign in with: %s", ErrOtherCluster, c.Base(), c.Command("jeton login", ""))
 	}
 	c.Authorization = "Bearer " + s.Token
+	c.RequireCluster(s)
+	return nil
+}
+
+// RequireCluster keeps c's later requests within the session's cluster. The caller has checked the node at c.Base.
+func (c *Client) RequireCluster(s Session) {
+	c.sessionCluster, c.checkedHosts = s.ClusterUUID, new(sync.Map)
+	c.checkedHosts.Store(c.Base().Host, true)
+}
+
+// checkCluster asks a node for its cluster UUID before the first request that fails over to that node.
+func (c *Client) checkCluster(req *http.Request) error {
+	i := slices.IndexFunc(c.Nodes, func(node *url.URL) bool { return node.Host == req.URL.Host })
+	if c.sessionCluster == "" || i < 0 {
+		return nil
+	}
+	if _, checked := c.checkedHosts.Load(req.URL.Host); checked {
+		return nil
+	}
+	// Package client knows that a change was not sent if its trace has seen a dial, but no connection.
+	if trace := httptrace.ContextClientTrace(req.Context()); trace != nil && trace.GetConn != nil {
+		trace.GetConn(req.URL.Host)
+	}
+	untraced, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	defer context.AfterFunc(req.Context(), cancel)()
+	anonymous, _ := Client{HTTP: c.HTTP}.to(c.Nodes[i]) // the address was accepted before
+	if info, err := anonymous.API.LoginInfo(untraced); err != nil || info.ClusterUUID != c.sessionCluster {
+		return cmp.Or(req.Context().Err(), err, ErrOtherCluster)
+	}
+	c.checkedHosts.Store(req.URL.Host, true)
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"jeton/client"
@@ -49,11 +50,16 @@ func (l *locator) locate() (client.Location, error) {
 	if l.last.CAFile == "" {
 		l.last.CAFile = l.caPath()
 	}
+	recorded := readRecord(l.path)
+	l.last.ClusterUUID = strings.Trim(recorded.UUID+","+recorded.FirstUUID, ",") // a backup may be from before a recovery
+	if cas, _ := readTrust(l.last.CAFile); len(cas.own) > 0 && len(cas.others) == 0 {
+		l.last.ClusterUUID = "" // the cluster's own CA already identifies the cluster
+	}
 	if l.fixedURL == "" {
 		return l.last, nil
 	}
-	if cmp.Or(readRecord(l.path).FirstUUID, l.firstUUID) != l.firstUUID && len(without(splitURLs(l.fixedURL), splitURLs(l.last.URL))) > 0 {
+	if cmp.Or(recorded.FirstUUID, l.firstUUID) != l.firstUUID && len(without(splitURLs(l.fixedURL), splitURLs(l.last.URL))) > 0 {
 		return client.Location{}, fmt.Errorf("%s was enrolled in a different cluster, so its token is not sent to the address of --url; restart this process without that flag, or with an address of that cluster", l.dir)
 	}
-	return client.Location{URL: l.fixedURL, CAFile: l.last.CAFile}, nil
+	return client.Location{URL: l.fixedURL, CAFile: l.last.CAFile, ClusterUUID: l.last.ClusterUUID}, nil
 }

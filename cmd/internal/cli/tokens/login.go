@@ -152,6 +152,7 @@ func loginAsPerson(ctx context.Context, p *cli.Program, o loginOptions) (none je
 	if err != nil {
 		return none, fmt.Errorf("--service without an account uses your sign-in: %w", p.ExplainedExchange(c, err))
 	}
+	c.RequireCluster(session)
 	token, err := c.API.Login(ctx, jetonclient.Login{Session: jetonclient.Static(session.Token), Service: o.service})
 	if err != nil {
 		return none, fmt.Errorf("cannot get a token for %s: %w", cli.Visible(o.service), p.ExplainedExchange(c, err))

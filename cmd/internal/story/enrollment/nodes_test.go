@@ -168,7 +168,9 @@ func TestAMachineUsesNoAddressAtWhichADifferentClusterAnswers(t *testing.T) {
 		// The machine had learned the address before the other cluster took it.
 		testkit.WriteFile(t, dir+"/url", "https://"+address+","+c.Nodes[0].URL())
 		s.machine("").run("jeton token renew --identity "+dir, "is not due")
-		s.wantURLs(dir, c.Nodes[0].URL())
+		if strings.Contains(requests.String(), "Bearer") {
+			t.Error("the other server has received the token")
+		}
 	})
 }
 

@@ -1,0 +1,46 @@
+//go:build unix
+
+package people_test
+
+import (
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"sync/atomic"
+	"testing"
+
+	"jeton/internal/testing/testkit"
+)
+
+func TestASessionDoesNotFailOverToADifferentCluster(t *testing.T) {
+	inShop(t, 1, func(s *shop) {
+		var leaderless atomic.Bool
+		node, _ := url.Parse(s.cluster.Nodes[0].URL())
+		forward := httputil.NewSingleHostReverseProxy(node)
+		forward.Transport = testkit.Transport(s.T)
+		own := testkit.Serve(s.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if leaderless.Load() && r.URL.Path != "/_jeton/login/info" {
+				w.WriteHeader(http.StatusServiceUnavailable)
+				_, _ = w.Write([]byte(`{"error":{"type":"master_not_discovered_exception","reason":"no leader"}}`))
+				return
+			}
+			forward.ServeHTTP(w, r)
+		}))
+		other := testkit.Serve(s.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Header.Get("Authorization") != "" || r.Method == http.MethodPost {
+				s.Errorf("a different cluster has received the session at %s", r.URL)
+				w.WriteHeader(http.StatusUnauthorized)
+			}
+			_, _ = w.Write([]byte(`{"cluster_uuid":"staging"}`))
+		}))
+		ann := s.laptop()
+		ann.signInAt(own.URL+","+other.URL, s, "ann", "oncall")
+		port := ann.proxy("--as-me")
+
+		leaderless.Store(true)
+		ann.run(1, "user", "list")
+		has(s.T, ann.run(1, "login", "--service", orders), "no leader")
+		s.admin.run(0, "user", "disable", "ann@example.com") // so the proxy needs a new token
+		s.get(port, "/orders", http.StatusUnauthorized)
+	})
+}
