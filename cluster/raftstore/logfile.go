@@ -24,8 +24,7 @@ import (
 type checkedLog struct {
 	path      string
 	bolt      *raftboltdb.BoltStore
-	locked    *os.File // bbolt's descriptor, which holds the file's lock
-	file      *os.File // the same file, for reading it without bbolt
+	file      *os.File // bbolt's descriptor, which holds the lock; on SMB, no other descriptor can read the file
 	opened    fs.FileInfo
 	snapshots *snapshotEnd
 	// noticed is damage that a read of an entry or a snapshot has met, until Verify finds the store intact.
@@ -293,11 +292,11 @@ func (l *checkedLog) set(key, value []byte) error {
 func (l *checkedLog) close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	_, _ = l.end.close(), l.file.Close() // the store opens with an endFile that is behind, and l.file is only read
+	_ = l.end.close() // the store opens with an endFile that is behind
 	if !l.panicked.Load() {
 		return l.bolt.Close()
 	}
-	localfile.Unlock(l.locked) // or the mapping would keep the lock
-	_ = l.locked.Close()       // every confirmed write was synced
+	localfile.Unlock(l.file) // or the mapping would keep the lock
+	_ = l.file.Close()       // every confirmed write was synced
 	return nil
 }

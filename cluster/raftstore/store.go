@@ -95,13 +95,10 @@ func (s *scan) readStopped() (err error) {
 	file, openErr := os.Open(path)
 	if openErr == nil {
 		defer file.Close()
-		unlock, err := lockForReading(path)
-		if errors.Is(err, bbolterrors.ErrTimeout) { // the scan reports the other errors
+		if err := lockForReading(file); err != nil {
 			return openError(path, err)
 		}
-		if err == nil {
-			defer unlock()
-		}
+		defer localfile.Unlock(file)
 	} else if s.broken = lossOf(openErr); s.broken == nil {
 		return openError(path, openErr)
 	}
@@ -114,18 +111,17 @@ func (s *scan) readStopped() (err error) {
 	return s.readLog(file, io.Discard)
 }
 
-// lockForReading keeps every process from opening the log for writing. A read-only database takes that lock,
-// and reads only the meta pages.
-func lockForReading(path string) (unlock func(), err error) {
-	var file *os.File
-	db, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout, OpenFile: openInto(&file)})
-	if err != nil {
-		return nil, err
+// lockForReading keeps every process from opening the log for writing. It bypasses bbolt, which would map the
+// file, and fault on an unreadable meta page. It ignores a file system without locks, where bbolt opens no log.
+func lockForReading(file *os.File) error {
+	deadline := time.Now().Add(lockTimeout)
+	for errors.Is(localfile.TryLockShared(file), localfile.ErrLocked) {
+		if time.Now().After(deadline) {
+			return bbolterrors.ErrTimeout
+		}
+		time.Sleep(lockTimeout / 40)
 	}
-	return func() {
-		localfile.Unlock(file) // bbolt does that only for a database that it writes
-		_ = db.Close()
-	}, nil
+	return nil
 }
 
 // openInto returns an OpenFile function for bbolt that also stores the open file in *file.
@@ -146,13 +142,10 @@ func openError(path string, err error) error {
 // openChecked opens a log in which the scan has found no loss.
 func openChecked(path string, found *scan) (l *checkedLog, err error) {
 	l = &checkedLog{path: path, snapshots: new(snapshotEnd), checksums: found.required}
-	if l.bolt, l.locked, err = openLog(path, found.size); err != nil {
+	if l.bolt, l.file, err = openLog(path, found.size); err != nil {
 		return nil, openError(path, err)
 	}
-	if l.file, err = os.Open(path); err == nil {
-		l.opened, err = l.file.Stat()
-	}
-	if err != nil {
+	if l.opened, err = l.file.Stat(); err != nil {
 		return nil, errors.Join(err, l.bolt.Close())
 	}
 	l.bounds.Store(&found.bounds)

@@ -2,8 +2,11 @@ package localfile
 
 import (
 	"errors"
+	"math"
 	"os"
 	"syscall"
+
+	"golang.org/x/sys/windows"
 )
 
 const (
@@ -31,3 +34,13 @@ func tryLock(target string) (unlock func(), err error) {
 
 // Unlock does nothing: closing a file releases its lock, which no child process shares on Windows.
 func Unlock(*os.File) {}
+
+// TryLockShared takes the lock of bbolt's readers on an open file. It returns ErrLocked if a writer has the file.
+func TryLockShared(file *os.File) error {
+	lastByte := &windows.Overlapped{Offset: math.MaxUint32, OffsetHigh: math.MaxUint32}
+	err := windows.LockFileEx(windows.Handle(file.Fd()), windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, lastByte)
+	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
+		return ErrLocked
+	}
+	return err
+}

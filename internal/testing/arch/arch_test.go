@@ -476,6 +476,10 @@ var rules = []rule{
 		foreign: []string{"golang.org/x/sys"},
 	},
 	{
+		pkg:     "internal/testing/disktest",
+		foreign: []string{"golang.org/x/sys"},
+	},
+	{
 		pkg:     "internal/testing/dnstest",
 		ours:    []string{"internal/testing/testkit"},
 		foreign: []string{"golang.org/x/net/dns/dnsmessage"},
