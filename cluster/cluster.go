@@ -221,6 +221,8 @@ func (c *Cluster) run(conf *raft.Config) error {
 	if c.cfg.Repairs != nil {
 		members[peer.RPCRepair] = forwardedJoin(c, c.admission.repair)
 		newNodes[peer.RPCRepair] = forwardJoin(c, peer.RPCRepair, c.admission.repair)
+		members[peer.RPCDamage] = forwardedJoin(c, c.admission.noteDamage)
+		newNodes[peer.RPCDamage] = forwardJoin(c, peer.RPCDamage, c.admission.noteDamage)
 	}
 	proven := formation.AnswerAsMember(c.cfg.Self, c.clusterName)
 	proven[peer.RPCAdmit] = forwardJoin(c, peer.RPCAdmit, c.admission.admitSeeded)

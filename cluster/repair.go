@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
+	"jeton/internal/integrity"
 	"jeton/internal/text/safetext"
 )
 
@@ -29,7 +30,21 @@ const maxCause = 400
 
 // repair runs on the leader, and replaces a damaged member by a new one. As with admit, each step can be
 // repeated. A leader that commits shows that the healthy voters are a majority of all voters.
-func (a *admission) repair(ctx context.Context, req peer.RepairRequest) (joined peer.Joined, err error) {
+func (a *admission) repair(ctx context.Context, req peer.RepairRequest) (peer.Joined, error) {
+	return a.answerDamaged(ctx, req, a.replace)
+}
+
+// noteDamage runs on the leader, and only remembers why a damaged member waits.
+func (a *admission) noteDamage(ctx context.Context, req peer.RepairRequest) (peer.Joined, error) {
+	return a.answerDamaged(ctx, req, func(context.Context, *leaderTerm, peer.RepairRequest) (peer.Joined, error) {
+		return peer.Joined{}, &peer.NotYet{Reason: boundedLine(req.Waits)}
+	})
+}
+
+func boundedLine(text string) string { return fmt.Sprintf("%.*s", maxCause, safetext.Line(text)) }
+
+// answerDamaged calls answer for a request that comes from the damaged member itself, and not from a copy.
+func (a *admission) answerDamaged(ctx context.Context, req peer.RepairRequest, answer func(context.Context, *leaderTerm, peer.RepairRequest) (peer.Joined, error)) (joined peer.Joined, err error) {
 	r, ok := a.c.leading()
 	if !ok {
 		return joined, peer.ErrNotLeader
@@ -44,12 +59,25 @@ func (a *admission) repair(ctx context.Context, req peer.RepairRequest) (joined 
 	if err := a.c.cfg.Repairs.Authenticate(req); err != nil {
 		return joined, err
 	}
-	req.Cause = fmt.Sprintf("%.*s", maxCause, safetext.Line(req.Cause))
-	joined, err = a.replace(ctx, r, req)
+	if !a.c.cfg.Registry.Removed(req.Replaces) && a.stillRuns(ctx, req.Replaces) {
+		return joined, &peer.Refusal{Reason: integrity.CopyRefusal}
+	}
+	req.Cause = boundedLine(req.Cause)
+	joined, err = answer(ctx, r, req)
 	if notYet, waits := errors.AsType[*peer.NotYet](err); waits {
 		a.damaged.Store(req.Replaces, damageReport{req.Cause + "; " + notYet.Reason, time.Now()})
 	}
 	return joined, err
+}
+
+// stillRuns reports whether a member has just proven that it runs. A timeout proves nothing, and neither does the
+// answer of a damaged run that is still closing.
+func (a *admission) stillRuns(ctx context.Context, id string) bool {
+	if id == a.c.cfg.Self.ID {
+		return !a.c.ownStatus().Closing
+	}
+	status, err := a.c.statusOf(ctx, id)
+	return err == nil && !status.Closing
 }
 
 func (a *admission) replace(ctx context.Context, r *leaderTerm, req peer.RepairRequest) (peer.Joined, error) {
@@ -67,7 +95,7 @@ func (a *admission) replace(ctx context.Context, r *leaderTerm, req peer.RepairR
 			return a.c.cfg.Repairs.Authenticate(req)
 		}
 		if !a.isUnreachable(ctx, req.Replaces) {
-			return &peer.NotYet{Reason: "a node with its id still answers, so one of the two runs on a copy of the data directory: stop that one"}
+			return &peer.NotYet{Reason: "the leader cannot tell yet whether a node with its id still runs"}
 		}
 		err := a.c.cfg.Repairs.Record(ctx, r.term, req)
 		if errors.Is(err, peer.ErrNoLeader) {

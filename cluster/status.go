@@ -95,6 +95,8 @@ type Status struct {
 	// DiskStalled is Cluster.DiskStalled, in milliseconds.
 	DiskStalled int64 `json:"disk_stalled,omitempty"`
 	Level       int   `json:"level,omitempty"` // the newest feature level that it knows
+	// Closing: the node has stopped its part in the cluster, and is closing its connections.
+	Closing bool `json:"closing,omitempty"`
 }
 
 // status answers a member that asks for this node's status. A leader adds its overview.
@@ -117,6 +119,7 @@ func (s Status) compareLog(other Status) int {
 
 func (c *Cluster) ownStatus() Status {
 	s := Status{Index: c.index(), Term: c.raft.CurrentTerm(), LastIndex: c.raft.LastIndex(), LastTerm: c.lastLogTerm(), LastContact: -1, Uncallable: c.reachability.leaderUncallable().Milliseconds(), DiskStalled: c.DiskStalled().Milliseconds(), Level: c.cfg.Level}
+	s.Closing = c.ctx.Err() != nil
 	switch heard := c.raft.LastContact(); {
 	case c.Leads():
 		s.LastContact = 0

@@ -22,10 +22,16 @@ import (
 // comparisonFile lists the nodes whose states have matched this node's.
 const comparisonFile = "comparison.json"
 
-// lostData is damage to the log or the state, after which the node must not continue under its id.
+// lostData is damage to the log or the state, after which the node must stop using them.
 type lostData struct {
 	*integrity.Damage
 	diverged bool
+	retired  bool // see repair.Retired
+}
+
+// mayPass reports whether intact files would show that the node has lost nothing.
+func (l *lostData) mayPass() bool {
+	return !l.diverged && !l.retired && !errors.Is(l.Damage, integrity.ErrRollback)
 }
 
 // findings is the damage that has not stopped the node.
@@ -87,12 +93,8 @@ func asLostData(err error) error {
 	return err
 }
 
-const (
-	// abandonTimeout bounds how long a damaged node waits for its guards, and then for its clients.
-	abandonTimeout = time.Second
-	// saveTimeout bounds its last snapshot.
-	saveTimeout = time.Minute
-)
+// abandonTimeout bounds how long a damaged node waits for its guards, and then for its clients.
+const abandonTimeout = time.Second
 
 // abandon ends a run that has lost data, and records that for every later start. It returns an error if no
 // further run can repair the node.
@@ -108,16 +110,20 @@ func (n *Node) abandon(found *lostData) error {
 		_ = n.cluster.Close() // the next run does not use these files
 	}
 	n.recallGuards()
-	err := n.recordDamage(found.Damage) // only now, because the disk may hang
-	if err == nil && n.cluster != nil {
-		saving, cancel := context.WithTimeout(context.Background(), saveTimeout)
-		n.cluster.SaveState(saving)
-		cancel()
+	err := n.planRepair(found) // only now, because the disk may hang
+	if err == nil {
+		n.keepRescue()
 	}
+	n.giveWay()
+	return err
+}
+
+// giveWay closes a run, and leaves the clients' port open for the next run.
+func (n *Node) giveWay() {
+	n.replaced.Store(true)
 	ctx, cancel := context.WithTimeout(context.Background(), abandonTimeout)
 	defer cancel()
 	_ = n.close(ctx) // requests that were cut off are retried at other nodes
-	return err
 }
 
 func (n *Node) recallGuards() {
@@ -156,6 +162,9 @@ func (n *Node) lastRepair() *fsm.Repair {
 	rejoin, _ := n.state.Current().Repair(n.adapter.self.ID)
 	if cure := n.findings.cure.Load(); cure != nil {
 		return cure // a rejoin ends the run, so it came earlier
+	}
+	if r := n.resumed; r != nil {
+		return &fsm.Repair{At: r.Found.UnixMilli(), Cause: r.Damage.Error() + " (that fault has passed)"}
 	}
 	return rejoin
 }

@@ -102,8 +102,10 @@ func (id *identity) decode(data []byte) error {
 func (id *identity) make() (*identity, error) {
 	// A log without an identity must not get a new id: its votes were cast under the
 	// old one.
-	if _, err := os.Stat(id.path(raftDir)); err == nil {
-		return nil, identityError(integrity.Damaged(id.dir, errors.New("it has a log but no "+identityFile)))
+	for _, name := range []string{raftDir, savedDir} {
+		if _, err := os.Stat(id.path(name)); err == nil {
+			return nil, identityError(integrity.Damaged(id.dir, errors.New("it has a log but no "+identityFile)))
+		}
 	}
 	id.Format, id.ID, id.Phase = identityFormat, peer.NewID(), phaseNew
 	return id, nil
@@ -150,7 +152,7 @@ func (id *identity) errRemoved() error {
 }
 
 // secretNames match files with secrets of the cluster, unfinished writes included.
-var secretNames = []string{keyFile, bootstrapFile, joinFile, passwordFile, repairFile, raftDir, savedDir, recoveredDir, salvagedDir, keptPrefix + "*", ".*.tmp"}
+var secretNames = []string{keyFile, bootstrapFile, joinFile, passwordFile, repairFile, resumedFile, raftDir, savedDir, recoveredDir, salvagedDir, keptPrefix + "*", ".*.tmp"}
 
 // erase deletes the cluster's secrets from the directory of a node that was removed. The
 // phase is on disk by then, so the next start finishes an erasure that was interrupted.
@@ -179,6 +181,12 @@ func (id *identity) replace() error {
 }
 
 func (id *identity) path(name string) string { return filepath.Join(id.dir, name) }
+
+// lacks reports whether a file is certainly missing.
+func (id *identity) lacks(name string) bool {
+	there, err := exists(id.path(name))
+	return !there && err == nil
+}
 
 // drop removes a file, if it exists.
 func (id *identity) drop(name string) error {

@@ -3,6 +3,7 @@ package node
 import (
 	"bytes"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/pem"
 	"errors"
 	"io/fs"
@@ -10,10 +11,10 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/integrity"
+	"jeton/internal/system/localfile"
 )
 
-// identityFiles are those by which a member proves its id and recognises its cluster. Only an operator can
-// replace them.
+// identityFiles are those by which a member proves its id and recognises its cluster.
 var identityFiles = []string{identityFile, caFile, certFile, keyFile}
 
 // identityContent has the content of the identityFiles, by name.
@@ -84,12 +85,50 @@ func (n *Node) checkIdentity() error {
 	return err
 }
 
-// watchIdentity logs damage to the identityFiles of a running node, once.
+// watchIdentity writes the missing identityFiles of a running node back, and logs other damage to them once.
 func (n *Node) watchIdentity() {
+	n.restoreIdentity()
 	known := n.findings.identity.Load() != nil
 	if err := n.checkIdentity(); integrity.IsDamage(err) && !known {
 		n.log.Error(err.Error() + "; this node works, but will not start again; see " + integrity.Runbook)
 	}
+}
+
+// restoreIdentity leaves the files to the rescue if the log is gone too, because the plan must be written first.
+func (n *Node) restoreIdentity() {
+	missing := slices.IndexFunc(identityFiles, n.id.lacks)
+	if missing >= 0 && n.cluster.CheckLog() == nil && n.certs.restoreFiles() == nil {
+		n.cured(integrity.Damaged(n.id.path(identityFiles[missing]), integrity.ErrDeleted))
+	}
+}
+
+// restoreFiles writes the missing identityFiles from memory, unless the node was removed.
+func (c *certificates) restoreFiles() error {
+	id, pair := c.id, c.certificate()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	id.mu.Lock()
+	defer id.mu.Unlock()
+	if id.Phase == phaseRemoved {
+		return id.errRemoved()
+	}
+	key, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
+	if err != nil {
+		return err
+	}
+	var chain []byte
+	for _, der := range pair.Certificate[:len(pair.Certificate)-1] { // without the CA
+		chain = append(chain, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	}
+	if id.lacks(identityFile) {
+		err = id.save(id.Format, id.Phase)
+	}
+	for name, content := range (identityContent{caFile: c.kept.pem, certFile: chain, keyFile: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})}) {
+		if id.lacks(name) {
+			err = errors.Join(err, localfile.Write(id.path(name), content))
+		}
+	}
+	return err
 }
 
 // loadIdentity verifies a member's certificates, and uses them.

@@ -115,6 +115,7 @@ type Node struct {
 	supervisor *supervisor
 	replaced   atomic.Bool // this run has found damage, and another takes its place
 	repair     *repair     // nil unless this run repairs the node
+	resumed    *repair     // nil unless the node has resumed under its id after a fault
 	comparer   *comparison.Comparer
 	findings   findings
 
@@ -132,14 +133,11 @@ type Node struct {
 
 func (n *Node) start(ctx context.Context) error {
 	s := n.opts.Settings
-	var err error
-	if n.id, err = openIdentity(s.PathData); err != nil {
+	err := n.readDirectory()
+	if err != nil {
 		return err
 	}
 	if err := n.runGate(); err != nil {
-		return err
-	}
-	if n.repair, err = readRepair(n.id); err != nil {
 		return err
 	}
 	if n.pod, err = n.openPod(); err != nil {
@@ -169,7 +167,7 @@ func (n *Node) start(ctx context.Context) error {
 	n.roles = rolefile.OpenOn(n.opts.Machine, filepath.Join(n.opts.ConfigDir, "roles.yml"), n.log)
 	// Bind both ports before publishing any address: with port 0 only the listener
 	// knows the port.
-	peers, err := n.listen("transport", s.TransportBind())
+	peers, err := n.listenForPeers()
 	if err != nil {
 		return err
 	}
@@ -185,7 +183,9 @@ func (n *Node) start(ctx context.Context) error {
 	if n.opts.Now == nil {
 		n.opts.Now = time.Now
 	}
-	n.certs = &certificates{id: n.id, hosts: hostsOf(n.opts.Settings), state: n.state, log: n.log}
+	if n.certs == nil {
+		n.certs = &certificates{id: n.id, hosts: hostsOf(n.opts.Settings), state: n.state, log: n.log}
+	}
 	id := n.id.ID
 	if n.repair != nil {
 		id = n.repair.ID
@@ -211,8 +211,10 @@ func (n *Node) start(ctx context.Context) error {
 	n.log.Info("other nodes and clients connect to this node at its published addresses",
 		"transport", n.adapter.self.TransportAddress, "http", published, "not_published", settings.OtherAddresses(s.TransportPublish(), s.HTTPPublish()))
 	n.reserve = &diskspace.Reserve{Node: s.NodeName, Dir: s.PathData, Machine: n.opts.Machine}
-	if n.audit, err = n.openAudit(id); err != nil {
-		return errors.Join(err, peers.Close())
+	if !n.supervisor.rescue.lacksDisk() {
+		if n.audit, err = n.openAudit(id); err != nil {
+			return errors.Join(err, peers.Close())
+		}
 	}
 	if err := n.openServices(); err != nil {
 		return errors.Join(err, peers.Close())
@@ -245,6 +247,7 @@ func (n *Node) start(ctx context.Context) error {
 	if err := how.run(ctx, peers); err != nil {
 		return errors.Join(err, peers.Close())
 	}
+	n.dropRescue()
 	n.background.Go(func() { n.clock.Run(n.ctx) })
 	n.background.Go(n.keepCertificates)
 	n.background.Go(n.keepIntegrity)
@@ -393,12 +396,21 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 // wasRemoved is called when it is certain that this node was removed. close erases the
 // node's secrets once nothing uses them.
 func (n *Node) wasRemoved() {
+	if n.resumed != nil && !n.adapter.leaving.Load() { // its request for a repair may have committed after all
+		n.stopped(&lostData{Damage: n.resumed.Damage, retired: true})
+		return
+	}
+	n.stopped(n.recordRemoval())
+}
+
+// recordRemoval returns the error with which a removed node stops.
+func (n *Node) recordRemoval() error {
 	err := n.id.setPhase(phaseRemoved)
 	if !n.adapter.leaving.Load() {
 		err = errors.Join(n.id.errRemoved(), err)
 	}
 	n.log.Warn("this node was removed from the cluster. It stops, and deletes its keys and its copy of the cluster's state; it keeps backups, logs and the config directory")
-	n.stopped(err)
+	return err
 }
 
 // stopped records why the node stops by itself.
@@ -512,6 +524,7 @@ func (n *Node) stop(ctx context.Context) error {
 		n.gatherCalls(ctx)
 		n.cluster.HandOver(ctx)
 		n.cluster.Snapshot(ctx)
+		n.restoreIdentity()
 	}
 	return n.close(ctx)
 }

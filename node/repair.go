@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
-	"os"
 	"slices"
 	"time"
 
@@ -14,11 +13,11 @@ import (
 	"jeton/cluster/raftstore"
 	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
-	"jeton/internal/system/logthrottle"
 )
 
 // repairFile is in path.data from the moment at which a node finds that it has lost data, until it has rejoined.
-const repairFile = "repair.json"
+// If the node resumes instead, the file is renamed to resumedFile.
+const repairFile, resumedFile = "repair.json", "resumed.json"
 
 // repair is the plan by which a damaged node becomes a new member. While it is on disk, no start opens the damaged
 // log. It has all that each step needs, so a crash at any step is harmless.
@@ -31,6 +30,22 @@ type repair struct {
 	ID     string       `json:"id"`
 	Key    []byte       `json:"key"`              // PEM; secret
 	Joined *peer.Joined `json:"joined,omitempty"` // the cluster's answer
+
+	// Resumable: the node keeps its id if its files turn out to be intact, and to keep the Promises.
+	Resumable bool               `json:"resumable,omitempty"`
+	Promises  integrity.Promises `json:"promises,omitzero"`
+	Backoff   time.Duration      `json:"backoff,omitempty"` // the pause before the next check of the files
+	// Retired: the old id is no member. That is a removal, unless the cluster has admitted the new id.
+	Retired bool `json:"retired,omitempty"`
+	// Copy: the cluster has refused this directory for good, because the original still ran.
+	Copy bool `json:"copy,omitempty"`
+}
+
+// movedPatience is how long a node waits for a log that was moved. A repair would be in the way of its return.
+const movedPatience = 30 * time.Second
+
+func (r *repair) justMoved(now time.Time) bool {
+	return errors.Is(r.Damage, integrity.ErrMoved) && now.Sub(r.Found).Abs() < movedPatience
 }
 
 // readRepair returns nil if the node is not being repaired.
@@ -48,50 +63,85 @@ func readRepair(id *identity) (*repair, error) {
 		return nil, id.drop(repairFile)
 	case id.ID != r.ID && id.ID != r.Replaces:
 		return nil, errNeedsOperator(r.Damage, "its identity is lost too")
+	case r.Copy:
+		return nil, r.errRefused(integrity.CopyRefusal)
 	}
 	return &r, nil
 }
 
-// recordDamage saves the plan of a repair.
-func (n *Node) recordDamage(damage *integrity.Damage) (err error) {
-	r := repair{Damage: damage, Found: n.clock.Now(), Replaces: n.id.ID, ID: peer.NewID()}
-	// The files may be gone, and the state may be that of an old snapshot.
-	if r.Nodes, err = peer.KnownNodes(n.id.path(raftDir), registry{n.adapter}.Nodes()); err != nil {
-		return errNeedsOperator(damage, "it cannot read the list of members ("+err.Error()+")")
+// readDirectory reads the node's identity and plans. A waiting node has them in memory, and needs no disk.
+func (n *Node) readDirectory() (err error) {
+	s := n.supervisor
+	if s.rescue.plan != nil {
+		n.id, n.repair, n.certs = s.rescue.certs.id, s.rescue.plan, s.rescue.certs
+		return nil
 	}
-	// A start finds the same damage again, or finds that an operator has put the files back.
-	if n.cluster == nil && len(n.repairAddresses(&r)) == 0 {
-		return r.errAlone()
+	if n.id, err = openIdentity(n.opts.Settings.PathData); err != nil {
+		return err
 	}
-	if _, err := os.Stat(n.id.path(identityFile)); errors.Is(err, fs.ErrNotExist) && !n.remakeDataDir() {
-		return errNeedsOperator(damage, "its identity is lost too")
+	if n.repair, err = readRepair(n.id); err != nil || n.repair != nil {
+		return err
 	}
-	if r.Key, err = peer.NewKey(); err == nil {
-		// Earlier releases would ignore the plan, and use the damaged log.
-		err = errors.Join(integrity.WriteJSON(n.id.path(repairFile), r), n.id.setFormat(checkedFormat))
+	if s.resumed == nil {
+		s.resumed, _ = integrity.ReadJSON[*repair](n.id.path(resumedFile)) // without it, a late repair counts as a removal
 	}
-	if err != nil {
-		return errNeedsOperator(damage, "it cannot write to its disk ("+err.Error()+")")
+	if s.resumed != nil && s.resumed.Replaces == n.id.ID && n.id.Phase == phaseMember {
+		n.resumed = s.resumed
 	}
 	return nil
 }
 
-// remakeDataDir gives a recovery what it needs of a data directory that was deleted, and reports whether it has.
-// It does nothing if the other voters are a majority, because they admit a node whose directory is empty.
-func (n *Node) remakeDataDir() bool {
-	if n.cluster == nil {
-		return false
+// planRepair hands the plan of a repair to the next run. It returns an error if the node must exit instead.
+func (n *Node) planRepair(found *lostData) (err error) {
+	if n.id.Phase == phaseRemoved {
+		return n.id.errRemoved()
 	}
-	voters, _ := n.Voters()
-	return voters <= 2 && localfile.MkdirPrivate(n.id.dir) == nil && n.id.setPhase(phaseMember) == nil
+	r := &repair{Damage: found.Damage, Found: n.clock.Now(), Replaces: n.id.ID, ID: peer.NewID(), Resumable: found.mayPass(), Retired: found.retired}
+	if r.Key, err = peer.NewKey(); err != nil {
+		return err
+	}
+	// The files may be gone, and the state may be that of an old snapshot.
+	inState := registry{n.adapter}.Nodes()
+	if r.Nodes, err = peer.KnownNodes(n.id.path(raftDir), inState); err != nil {
+		r.Nodes = inState
+	}
+	rescue := &n.supervisor.rescue
+	if n.cluster == nil {
+		r.Promises = raftstore.RecordedPromises(n.id.path(raftDir))
+	} else if r.Resumable {
+		r.Promises, rescue.lost, rescue.saved = n.cluster.Promises(), n.cluster, false
+	}
+	if n.resumed != nil {
+		r.follow(n.resumed)
+	}
+	// A start finds the same damage again, or finds that an operator has put the files back.
+	if n.supervisor.current.Load() == nil && len(n.repairAddresses(r)) == 0 {
+		return r.errAlone()
+	}
+	rescue.plan, rescue.certs, rescue.recorded = r, n.certs, false
+	return nil
 }
 
-// errAlone says why the node has no member to ask for its repair.
-func (r *repair) errAlone() error {
-	if len(r.Nodes) == 0 {
-		return errNeedsOperator(r.Damage, "it has lost the list of members: if the cluster has other members, set discovery.seed_hosts and start it again")
+// follow takes over what must survive of the plan from which the node has resumed.
+func (r *repair) follow(resumed *repair) {
+	r.ID, r.Key, r.Promises = resumed.ID, resumed.Key, r.Promises.Merge(resumed.Promises)
+	if r.Found.Sub(resumed.Found) < repairReported { // a disk that keeps failing must get the time to be repaired
+		r.Backoff = resumed.Backoff
 	}
-	return errNeedsOperator(r.Damage, "it knows no other member")
+}
+
+func (r *repair) errRefused(reason string) error {
+	return errNeedsOperator(r.Damage, "the cluster refuses it ("+reason+")")
+}
+
+func (r *repair) errAlone() error { return errNeedsOperator(r.Damage, r.whyAlone()) }
+
+// whyAlone says why the node has no member to ask for its repair.
+func (r *repair) whyAlone() string {
+	if len(r.Nodes) == 0 {
+		return "it has lost the list of members: if the cluster has other members, set discovery.seed_hosts and start it again"
+	}
+	return "it knows no other member"
 }
 
 // repairAddresses returns where other members may be.
@@ -110,19 +160,9 @@ func (n *Node) repairAddresses(r *repair) (addresses []string) {
 	return slices.Compact(addresses)
 }
 
-// rejoinRepaired makes a damaged node a new member of its cluster.
-func (n *Node) rejoinRepaired(ctx context.Context, peers net.Listener) error {
+// rejoinRepaired makes a damaged node a new member of its cluster, which has admitted it.
+func (n *Node) rejoinRepaired(_ context.Context, peers net.Listener) error {
 	r := n.repair
-	if r.Joined == nil {
-		joined, err := n.requestRepair(ctx, peers)
-		if err != nil {
-			return err
-		}
-		r.Joined = &joined
-		if err := integrity.WriteJSON(n.id.path(repairFile), r); err != nil {
-			return err
-		}
-	}
 	if n.id.ID != r.ID {
 		kept, err := raftstore.MoveAside(n.id.path(raftDir), r.Replaces)
 		if err != nil {
@@ -142,51 +182,10 @@ func (n *Node) rejoinRepaired(ctx context.Context, peers net.Listener) error {
 	return n.id.drop(repairFile)
 }
 
-// requestRepair asks until the cluster replaces this node, or refuses it for good. It changes no file.
-func (n *Node) requestRepair(ctx context.Context, peers net.Listener) (joined peer.Joined, err error) {
-	r := n.repair
-	cluster, request, err := n.repairRequest()
-	if err != nil {
-		return joined, err
-	}
-	unlock, err := lockDamaged(n.id)
-	if err != nil {
-		return joined, err
-	}
-	defer unlock()
-	stop, err := peer.AnswerCallBacks(peers, r.Key, n.log)
-	if err != nil {
-		return joined, err
-	}
-	defer func() { err = errors.Join(err, stop()) }()
-	n.log.Error(r.Damage.Error() + "; this node serves nothing from its data, and asks the cluster to replace it by a new member; see " + integrity.Runbook)
-	var logged logthrottle.Throttle
-	for wait := joinRetryMin; ; wait = min(2*wait, joinRetryMax) {
-		joined, err = peer.RequestRepair(ctx, n.dns.DialContext, cluster, request)
-		if refusal, final := errors.AsType[*peer.Refusal](err); final {
-			return joined, errNeedsOperator(r.Damage, "the cluster refuses it ("+refusal.Reason+")")
-		}
-		if err == nil {
-			return joined, nil
-		}
-		if ctx.Err() == nil && logged.Due(logthrottle.Own) {
-			n.log.Warn("this damaged node has not been repaired, and keeps its files as they are; see "+integrity.Runbook, "reason", err)
-		}
-		if pause(ctx, wait) != nil {
-			return joined, fmt.Errorf("%w; this node has not been repaired yet (%w); see %s", r.Damage, err, integrity.Runbook)
-		}
-	}
-}
-
 // repairRequest returns the request, and how to find and recognise the cluster.
 func (n *Node) repairRequest() (cluster peer.JoinToken, request peer.RepairRequest, err error) {
 	r := n.repair
-	if cluster.Addresses = n.repairAddresses(r); len(cluster.Addresses) == 0 {
-		return cluster, request, r.errAlone()
-	}
-	if err := n.loadIdentity(); err != nil {
-		return cluster, request, err
-	}
+	cluster.Addresses = n.repairAddresses(r)
 	cas := n.certs.trusted.Load().fingerprints()
 	cluster.CA, cluster.NextCA = cas[0], cas[len(cas)-1]
 	for _, m := range r.Nodes {

@@ -23,10 +23,17 @@ type startup struct {
 
 // startup chooses one. The data directory decides first, options and settings second.
 func (n *Node) startup() (startup, error) {
+	waits := startup{"is damaged, and checks its files again while it tries to rejoin " + n.clusterOnDisk(), n.wait}
+	if n.supervisor.rescue.plan != nil {
+		return waits, nil
+	}
 	if r, err := readRecovery(n.id); err != nil || r != nil {
 		return startup{}, errors.Join(err, errRecoveryInterrupted(n.id))
 	}
 	if n.repair != nil && n.id.Phase != phaseRemoved {
+		if n.repair.Joined == nil {
+			return waits, nil
+		}
 		return startup{"is damaged, and tries to rejoin " + n.clusterOnDisk() + " as a new member", n.rejoinRepaired}, nil
 	}
 	switch n.id.Phase {
@@ -120,7 +127,7 @@ func (n *Node) rejoin(_ context.Context, peers net.Listener) error {
 	if there, err := exists(n.id.path(raftLog)); err != nil {
 		return err
 	} else if !there && looksUnmounted(n.id.path(raftDir)) {
-		return errNeedsOperator(errMissingLog(n.id), "the volume may come back: mount it, or delete "+n.id.path(raftDir)+" if it is lost")
+		return errNeedsOperator(errMissingLog(n.id), volumeMayReturn(n.id.path(raftDir)))
 	} else if !there {
 		return &lostData{Damage: errMissingLog(n.id)}
 	}
@@ -212,6 +219,10 @@ func (n *Node) foreignToken() bool {
 	}
 	mine, err := readTrust(n.id)
 	return err == nil && !slices.Contains(mine.fingerprints(), t.CA)
+}
+
+func volumeMayReturn(dir string) string {
+	return "the volume may come back: mount it, or delete " + dir + " if it is lost"
 }
 
 // looksUnmounted reports whether a path is an empty directory, or a link to one or to nothing.

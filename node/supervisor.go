@@ -13,12 +13,16 @@ import (
 )
 
 // supervisor starts a node again in the same process after it has found damage. Nothing of the damaged run
-// survives but the clients' port, so that /livez keeps answering. The Node that Start returns passes its calls on
-// to the latest run.
+// survives but its rescue and the clients' port, so that /livez keeps answering. The Node that Start returns passes
+// its calls on to the latest run.
 type supervisor struct {
 	opts    Options
 	clients net.Listener // nil until a run has bound it
 	current atomic.Pointer[Node]
+
+	transport string // the address that a run has bound, which matters if transport.port is 0
+	rescue    rescue
+	resumed   *repair // the latest plan from which the node has resumed, or nil
 
 	cancel  context.CancelFunc // ends watch
 	watched chan struct{}      // closed when watch has returned
@@ -45,7 +49,8 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 	return n, nil
 }
 
-// start begins a run. If that finds damage, it begins another, which repairs the node.
+// start begins a run. If that finds damage, it begins a run that waits, and then a run that resumes or
+// repairs the node.
 func (s *supervisor) start(ctx context.Context) (*Node, error) {
 	for {
 		n := &Node{opts: s.opts, supervisor: s, log: withRequestIDs(s.opts.Logger), state: fsm.NewOfLevel(cmp.Or(s.opts.Level, fsm.Level)), done: make(chan struct{})}
@@ -55,9 +60,18 @@ func (s *supervisor) start(ctx context.Context) (*Node, error) {
 		if err == nil {
 			return n, nil
 		}
-		if found, damaged := errors.AsType[*lostData](err); damaged {
+		switch found, damaged := errors.AsType[*lostData](err); {
+		case damaged:
 			err = n.abandon(found)
-		} else {
+		case errors.Is(err, errWaitEnded):
+			n.giveWay()
+			err = nil
+		case s.rescue.unsaved() && ctx.Err() == nil:
+			n.log.Error("this damaged node cannot ask for its repair, and its state is only in memory; trying again", "error", err)
+			n.giveWay()
+			err = pause(ctx, joinRetryMax)
+			s.current.Load().keepRescue()
+		default:
 			_ = n.close(ctx)
 		}
 		if err != nil {
@@ -94,6 +108,7 @@ func (s *supervisor) watch(ctx context.Context) {
 
 // stop ends the supervision, and then the run, if there is one.
 func (s *supervisor) stop(ctx context.Context) error {
+	_ = s.current.Load().cluster.CheckLog() // if the log has just been deleted, watch saves the state
 	s.cancel()
 	<-s.watched
 	if !s.running {
@@ -108,6 +123,20 @@ func (n *Node) live() *Node {
 		return latest
 	}
 	return n
+}
+
+// listenForPeers binds the cluster's port, where the other nodes have known an earlier run.
+func (n *Node) listenForPeers() (net.Listener, error) {
+	s, address := n.supervisor, n.opts.Settings.TransportBind()
+	l, err := n.listen("transport", cmp.Or(s.transport, address))
+	if err != nil && s.transport != "" { // another program may have been given a port that the system chose
+		l, err = n.listen("transport", address)
+	}
+	if err == nil {
+		host, _, _ := net.SplitHostPort(address) // it has just been bound
+		s.transport = publishAddress(host, 0, l)
+	}
+	return l, err
 }
 
 // listenForClients binds the clients' port, unless an earlier run has.

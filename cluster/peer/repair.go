@@ -21,6 +21,10 @@ import (
 // RPCRepair is the request of a damaged member that asks to be replaced by a new one.
 const RPCRepair = "repair"
 
+// RPCDamage is the report of a damaged member that must not be replaced now. It is a separate request, because a
+// leader of an earlier release would ignore a new field.
+const RPCDamage = "damage"
+
 // RepairRequest asks for a repair. Node and CSR describe the new member, as in a JoinRequest.
 type RepairRequest struct {
 	Node  Node   `json:"node"`
@@ -31,6 +35,8 @@ type RepairRequest struct {
 	Proof    RepairProof `json:"proof"`
 	Cause    string      `json:"cause"`
 	Found    time.Time   `json:"found"` // when the node found the damage
+
+	Waits string `json:"waits,omitempty"` // for RPCDamage: why the node asks for no repair
 }
 
 // RepairProof shows that a member has chosen a new id and key as its replacement. It is no secret, and works for
@@ -87,6 +93,19 @@ func RequestRepair(ctx context.Context, dial DialFunc, cluster JoinToken, r Repa
 		return joined, fmt.Errorf("no healthy member answers (%s)", strings.ReplaceAll(fmt.Sprint(all), "\n", ", "))
 	}
 	return joined, err
+}
+
+// ReportDamage tells the leader why a damaged member waits. It returns a *Refusal if the cluster would refuse the
+// member's repair, and otherwise a *NotYet with the member's own reason.
+func ReportDamage(ctx context.Context, dial DialFunc, cluster JoinToken, r RepairRequest) error {
+	body, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	if _, _, err := askMembers(ctx, dial, cluster, RPCDamage, body); err != nil {
+		return err
+	}
+	return &NotYet{r.Waits}
 }
 
 // KnownNodes returns the nodes that the directory of a stopped member lists, with their keys and transport

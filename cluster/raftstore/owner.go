@@ -11,6 +11,8 @@ import (
 // 0 there, so their stores belong to any id.
 const ownerKey = "DiskCheck"
 
+var errOtherOwner = errors.New("it belongs to another node, or to this node before a repair")
+
 // ownerValue returns the value of ownerKey for a node id.
 func ownerValue(id string) uint64 {
 	sum := fnv.New64a()
@@ -31,7 +33,7 @@ func (s *Store) Claim(id string) error {
 	case 0:
 		_ = s.SetOwner(id) // a full disk must not prevent the start
 	default:
-		return integrity.Damaged(s.file.path, errors.New("it belongs to another node, or to this node before a repair"))
+		return integrity.Damaged(s.file.path, errOtherOwner)
 	}
 	return nil
 }

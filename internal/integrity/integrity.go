@@ -28,7 +28,12 @@ func Damaged(file string, problem error) *Damage {
 	return &Damage{File: file, Problem: problem.Error()}
 }
 
-func (d *Damage) Error() string { return d.File + " is damaged: " + d.Problem }
+func (d *Damage) Error() string {
+	if d.Is(ErrRollback) { // the file is intact
+		return d.Problem
+	}
+	return d.File + " is damaged: " + d.Problem
+}
 
 // ErrChecksum is the problem of data that does not match its checksum.
 var ErrChecksum = errors.New("the checksum is wrong")

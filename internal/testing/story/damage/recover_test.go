@@ -107,7 +107,7 @@ func TestALoneNodeThatLosesItsLogSavesItsStateForARecovery(t *testing.T) {
 				s.revoke()
 				n := s.Nodes[0]
 				s.must(lose(story.LogFile(n)))
-				testkit.WantError(t, n.Err(), "raft.db is damaged", "it knows no other member")
+				s.awaitLog("waits, because it knows no other member")
 				n.Drop()
 				s.recoverFrom(n)
 				s.wantRightAnswers()

@@ -47,6 +47,16 @@ func TestAFollowerWhoseRevocationHasFlippedRejoinsAsANewMember(t *testing.T) {
 	})
 }
 
+// extendLog adds an entry to a node's log, so that every earlier copy of that log is outdated.
+func (s *site) extendLog(n *nodetest.Node) {
+	s.fill("later", 1)
+	committed, _ := s.Leader().Fingerprint() // the other nodes can commit without this node
+	testkit.Eventually(s.t, "the entry at "+n.Name, func() bool {
+		applied, _ := n.Fingerprint()
+		return applied >= committed
+	})
+}
+
 func TestARunningNodeWhoseLogIsLostRepairsItselfAndStaysAlive(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
@@ -66,19 +76,14 @@ func TestARunningNodeWhoseLogIsLostRepairsItselfAndStaysAlive(t *testing.T) {
 		"emptied":            (*site).emptyLog,
 		"cut short":          func(s *site, n *nodetest.Node) { s.must(os.Truncate(story.LogFile(n), 2*int64(os.Getpagesize()))) },
 		"zeroed":             overwrite(func(log string) string { return strings.Repeat("\x00", len(log)) }),
-		"replaced by a copy": func(s *site, n *nodetest.Node) {
+		"replaced by an older copy": func(s *site, n *nodetest.Node) {
 			testkit.WriteFile(s.t, story.LogFile(n)+".copy", testkit.ReadFile(s.t, story.LogFile(n)))
+			s.extendLog(n)
 			s.must(os.Rename(story.LogFile(n)+".copy", story.LogFile(n)))
 		},
 		"set back in place": func(s *site, n *nodetest.Node) {
 			overwrite(func(log string) string {
-				s.fill("later", 1)
-				// The other nodes can commit without this one, and its old log would then be no damage.
-				committed, _ := s.Leader().Fingerprint()
-				testkit.Eventually(s.t, "the entry at "+n.Name, func() bool {
-					applied, _ := n.Fingerprint()
-					return applied >= committed
-				})
+				s.extendLog(n)
 				return log
 			})(s, n)
 		},
@@ -138,13 +143,13 @@ func TestNoWriteIsConfirmedIntoDeletedFiles(t *testing.T) {
 		s := newSite(t, 3, withoutSnapshots)
 		leader := s.Leader()
 		for _, n := range s.others(leader) {
-			s.must(os.RemoveAll(story.DataDir(n)))
+			s.wipe(n)
 		}
 		if a, _ := leader.Try(http.MethodPost, story.Tokens+"/unsafe?timeout=5s", ""); a.Status == http.StatusOK {
 			t.Error("a token was created")
 		}
+		s.awaitCount("raft.db is damaged: it was deleted; "+waits, 2)
 		for _, n := range s.others(leader) {
-			testkit.WantError(t, n.Err(), "raft.db is damaged: it was deleted", "its identity is lost too", runbook)
 			n.Stop()
 		}
 		if leader.Green(testkit.Within(t, time.Minute)) {
@@ -200,10 +205,11 @@ func TestRepairCanBeTurnedOffAndOnAgain(t *testing.T) {
 		story.Must(t, s.Leader(), http.MethodPut, story.ClusterSettings, `{"persistent":{"autopilot.repair":false}}`)
 		n := s.Follower()
 		id, intact := n.ID(), testkit.ReadFile(t, story.LogFile(n))
+		s.extendLog(n)
 		s.emptyLog(n)
 		s.awaitText(s.Leader(), story.ClusterHealth, "raft.db is damaged", "autopilot.repair is false")
 
-		// The node has recorded its damage, so it does not trust a log that looks intact.
+		// The node has recorded its damage, so it does not trust an older log that looks intact.
 		n.Stop()
 		testkit.WriteFile(t, story.LogFile(n), intact)
 		starting := s.begin(n)
@@ -344,15 +350,18 @@ func TestARepairResumesAfterItHasMovedTheFilesAside(t *testing.T) {
 	}
 }
 
-func TestANodeThatCannotRecordItsDamageStops(t *testing.T) {
+func TestANodeThatCannotRecordItsDamageAsksForNoRepairUntilItCan(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newSite(t, 3, withoutSnapshots)
+		s.revoke()
 		n := s.Follower()
-		s.must(os.Mkdir(filepath.Join(story.DataDir(n), "repair.json"), 0o700))
+		id, obstacle := n.ID(), filepath.Join(story.DataDir(n), "repair.json")
+		s.must(os.Mkdir(obstacle, 0o700))
 		s.emptyLog(n)
-		testkit.WantError(t, n.Err(), "raft.db is damaged", "it cannot write to its disk", runbook)
-		n.Stop()
+		s.awaitText(s.Leader(), story.ClusterHealth, "raft.db is damaged", "it cannot write to its disk", runbook)
+		s.must(os.Remove(obstacle))
+		s.awaitRepair(n, id)
 	})
 }
 
