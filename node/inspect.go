@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/cluster/raftstore"
 	"jeton/fsm"
 	"jeton/internal/integrity"
 )
@@ -48,19 +49,54 @@ type SurvivorMember struct {
 // Inspect reports what a member's data directory holds, and changes nothing. The node must
 // be stopped.
 func Inspect(dir string, log *slog.Logger) (Survivor, error) {
-	id, err := survivorIdentity(dir)
+	return RecoverOptions{Dir: dir, Logger: log}.examine(func(*identity, *survivorDisk) error { return nil })
+}
+
+// DryRun is Inspect, but also builds the new store and deletes it again, to check room and permissions. If only
+// that fails, DryRun returns the Survivor together with the error.
+func DryRun(o RecoverOptions) (Survivor, error) {
+	return o.examine(func(id *identity, disk *survivorDisk) error {
+		r, err := o.plan(id, disk.summary)
+		if err != nil {
+			return err
+		}
+		undo, err := o.build(id, disk, r)
+		if err != nil {
+			return err
+		}
+		return undo()
+	})
+}
+
+func (o RecoverOptions) examine(check func(*identity, *survivorDisk) error) (Survivor, error) {
+	id, unlock, err := lockSurvivor(o.Dir)
 	if err != nil {
 		return Survivor{}, err
 	}
+	defer unlock()
 	if r, err := readRecovery(id); err != nil || r != nil {
 		return Survivor{}, errors.Join(err, errRecoveryInterrupted(id))
 	}
-	disk, err := openSurvivor(id, log)
+	disk, err := openSurvivor(id, o.NodeName)
 	if err != nil {
 		return Survivor{}, err
 	}
-	s, err := inspect(id, disk)
-	return s, errors.Join(err, disk.close())
+	defer disk.Close()
+	return disk.summary, check(id, disk)
+}
+
+// lockSurvivor keeps out a waiting node and a second recovery, which could both change the identity.
+func lockSurvivor(dir string) (id *identity, unlock func(), err error) {
+	if id, err = survivorIdentity(dir); err != nil {
+		return nil, nil, err
+	}
+	if unlock, err = lockDamaged(id); err != nil {
+		return nil, nil, err
+	}
+	if id, err = survivorIdentity(dir); err != nil {
+		unlock()
+	}
+	return id, unlock, err
 }
 
 // survivorIdentity reads the identity of a member's data directory. Any other directory is
@@ -76,8 +112,9 @@ func survivorIdentity(dir string) (*identity, error) {
 		return nil, fmt.Errorf("%s is not the data directory of a member: users other than root can write to it; check path.data", dir)
 	}
 	id, err := readIdentity(dir)
-	if integrity.IsDamage(err) {
-		id, err = identityOfCertificate(dir, err)
+	// An earlier release may have been interrupted while there was no raftDir.
+	if integrity.IsDamage(err) || err == nil && id.Phase == phaseNew && !id.lacks(recoveryFile) {
+		return identityOfCertificate(dir), nil
 	}
 	if err != nil {
 		return nil, err
@@ -93,31 +130,29 @@ func survivorIdentity(dir string) (*identity, error) {
 }
 
 // identityOfCertificate stands in for an identityFile that is damaged. A node that was removed has no log, and a
-// recovery checks that the state has the id.
-func identityOfCertificate(dir string, damage error) (*identity, error) {
+// recovery checks that the state has the id. Without a certificate, the id is "".
+func identityOfCertificate(dir string) *identity {
 	id := &identity{dir: dir, Format: checkedFormat, Phase: phaseMember}
 	text, _ := os.ReadFile(id.path(certFile)) // nothing is no certificate
-	certificate, err := peer.ParseCertificate(text)
-	if err != nil {
-		return nil, damage
+	if certificate, err := peer.ParseCertificate(text); err == nil {
+		id.ID = certificate.Subject.CommonName
 	}
-	id.ID = certificate.Subject.CommonName
-	return id, nil
+	return id
 }
 
 func errRecoveryInterrupted(id *identity) error {
 	return fmt.Errorf("a recovery of %s was interrupted: run `jeton node recover --confirm` again to resume it", id.dir)
 }
 
-func inspect(id *identity, held *survivorDisk) (Survivor, error) {
+func inspect(id *identity, name string, held *raftstore.Remains) (Survivor, error) {
 	m := fsm.New()
 	disk, err := held.Read(m)
 	if err != nil {
 		return Survivor{}, fmt.Errorf("read %s: %w", id.path(raftDir), err)
 	}
 	state := m.Current()
-	if state.Cluster() == nil && held.damage != nil {
-		return Survivor{}, errNothingLeft(held.damage)
+	if state.Cluster() == nil && held.Damage != nil {
+		return Survivor{}, errNothingLeft(held.Damage)
 	}
 	if state.Cluster() == nil {
 		return Survivor{}, fmt.Errorf("%s has no data of a cluster yet, so there is nothing to recover: this node had not finished joining", id.path(raftDir))
@@ -133,8 +168,8 @@ func inspect(id *identity, held *survivorDisk) (Survivor, error) {
 		Level:         state.Level(),
 		state:         state,
 	}
-	if held.damage != nil {
-		s.Damage, s.HadIndex = held.damage.Error(), max(held.reached, s.LastIndex)
+	if held.Damage != nil {
+		s.Damage, s.HadIndex = held.Damage.Error(), held.Reached
 	}
 	if !disk.LastAppended.IsZero() {
 		at := disk.LastAppended.UTC()
@@ -143,7 +178,10 @@ func inspect(id *identity, held *survivorDisk) (Survivor, error) {
 	for _, server := range disk.Servers {
 		s.Members = append(s.Members, survivorMember(state, server))
 	}
-	if self, ok := state.Member(id.ID); ok {
+	if self, ok := state.MemberByName(name); ok && id.ID == "" {
+		s.NodeID = self.ID
+	}
+	if self, ok := state.Member(s.NodeID); ok {
 		s.NodeName = self.Name
 	}
 	return s, nil

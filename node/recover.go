@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -24,12 +26,16 @@ import (
 // Names in path.data during and after a recovery.
 const (
 	recoveryFile = "recovery.json"
-	recoveredDir = "raft.recovered" // until it replaces raft
+	builtDir     = raftDir + "/recovered" // the new store, until its files replace those in raftDir
+
+	// Earlier releases worked beside raftDir, and renamed it.
+	recoveredDir = "raft.recovered"
+	salvagedDir  = "raft.salvaged"
 	keptPrefix   = "raft.before-recovery-"
 )
 
-// recovery is the plan for the new cluster. It is on disk from before the first change
-// until after the last one, so that an interrupted recovery resumes with the same result,
+// recovery is the plan for the new cluster. It is on disk from when the new store is built
+// until after the last change, so that an interrupted recovery resumes with the same result,
 // and no node starts in between.
 type recovery struct {
 	UUID   string     `json:"uuid"`
@@ -42,6 +48,10 @@ type recovery struct {
 	Stopped int64 `json:"stopped,omitempty"`
 	// Loss is saved because a resumed recovery may no longer read the damaged log.
 	Loss *Loss `json:"loss,omitempty"`
+	// Built is where the new store is. It is "" in the plan of an earlier release.
+	Built string `json:"built,omitempty"`
+	// Emptied says that the previous store is in Kept, so that any files in raftDir are new.
+	Emptied bool `json:"emptied,omitempty"`
 }
 
 // Loss says how much of a damaged disk a recovery has used. Its fields are those of Survivor.
@@ -55,6 +65,8 @@ type Loss struct {
 type RecoverOptions struct {
 	Dir    string // path.data
 	Logger *slog.Logger
+	// NodeName is node.name. It says which member this is if the identity files are lost.
+	NodeName string
 	// Waiting is called before the wait for leases. rest is how long a running node of
 	// the previous cluster may still answer after the wait.
 	Waiting func(wait, rest time.Duration)
@@ -80,22 +92,20 @@ type Recovered struct {
 // be repeated, so calling Recover again resumes an interrupted recovery. ctx bounds only the
 // wait for leases, which comes before any change.
 func Recover(ctx context.Context, o RecoverOptions) (Recovered, error) {
-	id, err := survivorIdentity(o.Dir)
+	id, unlock, err := lockSurvivor(o.Dir)
 	if err != nil {
 		return Recovered{}, err
 	}
+	defer unlock()
 	r, err := readRecovery(id)
-	if err == nil && r == nil {
-		before, err := o.recoveredBefore(id)
-		if err != nil {
-			return Recovered{}, err
-		}
-		if before != nil {
-			return *before, nil
-		}
+	if err == nil && r != nil && r.Built == "" {
+		r, err = adoptEarlier(id, r)
 	}
 	if err == nil && r == nil {
-		r, err = o.decide(ctx, id)
+		var before *Recovered
+		if r, before, err = o.decide(ctx, id); before != nil {
+			return *before, err
+		}
 	}
 	if err == nil {
 		err = o.resume(id, r)
@@ -106,13 +116,26 @@ func Recover(ctx context.Context, o RecoverOptions) (Recovered, error) {
 	return Recovered{ClusterUUID: r.UUID, NodeName: r.Member.Name, NodeID: r.Member.ID, Kept: id.path(r.Kept), Loss: r.Loss}, nil
 }
 
+// adoptEarlier returns the plan of an earlier release in today's form. It returns nil if that release has not
+// renamed raftDir, because the recovery can then begin again.
+func adoptEarlier(id *identity, r *recovery) (_ *recovery, err error) {
+	r.Built = recoveredDir
+	if r.Emptied, err = exists(id.path(r.Kept)); err != nil || r.Emptied {
+		return r, err
+	}
+	if _, err := os.Stat(id.path(raftDir)); err != nil {
+		return nil, err // recoveredDir may be the only copy
+	}
+	return nil, os.RemoveAll(id.path(recoveredDir))
+}
+
 // resume does the remaining steps.
 func (o RecoverOptions) resume(id *identity, r *recovery) error {
 	for _, s := range []struct {
 		name string
 		do   func(*identity, *recovery) error
 	}{
-		{"build", o.build}, {"keep", o.keep}, {"swap", o.swap}, {"certify", o.certify}, {"finish", o.finish},
+		{"keep", o.keep}, {"swap", o.swap}, {"certify", o.certify}, {"finish", o.finish},
 	} {
 		if o.Step != nil {
 			if err := o.Step(s.name); err != nil {
@@ -140,36 +163,41 @@ func readRecovery(id *identity) (*recovery, error) {
 	return r, nil
 }
 
-// decide waits for the leases and then saves the plan. It holds the disk, so that no node
-// can start meanwhile.
-func (o RecoverOptions) decide(ctx context.Context, id *identity) (*recovery, error) {
-	disk, err := openSurvivor(id, o.Logger)
+// decide waits for the leases, builds the new store and then saves the plan, unless the disk was recovered before.
+// It holds the disk, so that no node can start meanwhile.
+func (o RecoverOptions) decide(ctx context.Context, id *identity) (r *recovery, before *Recovered, err error) {
+	disk, err := openSurvivor(id, o.NodeName)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	defer func() { _ = disk.close() }()
-	s, err := inspect(id, disk)
-	if err != nil {
-		return nil, err
+	defer disk.Close()
+	if recoveredBefore(id, disk) {
+		before, err = recoveredOf(id, disk.summary)
+		return nil, before, err
 	}
-	tail := leaseTailOf(s.state)
-	r, err := plan(id, s, tail)
-	if err != nil {
-		return nil, err
+	if r, err = o.plan(id, disk.summary); err != nil {
+		return nil, nil, err
 	}
+	tail := leaseTailOf(disk.summary.state)
 	if o.Waiting != nil {
 		o.Waiting(tail.wait, tail.rest)
 	}
 	if err := pause(ctx, tail.wait); err != nil {
-		return nil, fmt.Errorf("interrupted before anything was changed: %w", err)
+		return nil, nil, fmt.Errorf("interrupted before anything was changed: %w", err)
 	}
-	r.Stopped = time.Now().UnixMilli()
-	return r, integrity.WriteJSON(id.path(recoveryFile), r)
+	r.Stopped, r.Outstanding = time.Now().UnixMilli(), tail.outstanding.Milliseconds()
+	if _, err := o.build(id, disk, r); err != nil {
+		return nil, nil, err
+	}
+	return r, nil, integrity.WriteJSON(id.path(recoveryFile), r)
 }
 
 // plan chooses the new cluster's UUID, member and settings.
-func plan(id *identity, s Survivor, tail leaseTail) (*recovery, error) {
-	self, ok := s.state.Member(id.ID)
+func (o RecoverOptions) plan(id *identity, s Survivor) (*recovery, error) {
+	self, ok := s.state.Member(s.NodeID)
+	if s.NodeID == "" {
+		return nil, fmt.Errorf("%s has no identity, and no member is named [%s]: add -E node.name=NAME with this node's name", id.dir, o.NodeName)
+	}
 	if !ok {
 		return nil, fmt.Errorf("the state in %s does not contain this node: it was removed, or had not caught up; recover from another node's disk", id.path(raftDir))
 	}
@@ -178,37 +206,48 @@ func plan(id *identity, s Survivor, tail leaseTail) (*recovery, error) {
 	r := &recovery{
 		UUID: token.NewSecret().Reveal(), Member: member,
 		// The recovery needs this level. The node raises it further when it starts, unless node.max_feature_level holds it.
-		Level:       max(s.state.Level(), fsm.WithdrawalsLevel),
-		Kept:        keptName(s.LastTerm, s.LastIndex),
-		Outstanding: tail.outstanding.Milliseconds(),
+		Level: max(s.state.Level(), fsm.WithdrawalsLevel),
+		Kept:  keptName(s.LastTerm, s.LastIndex),
+		Built: builtDir,
 	}
 	if s.Damage != "" {
 		r.Loss = &Loss{Damage: s.Damage, LastIndex: s.LastIndex, HadIndex: s.HadIndex}
 	}
-	if there, err := exists(id.path(r.Kept)); err != nil || there {
-		return nil, errors.Join(err, fmt.Errorf("%s already exists, from another recovery: move it away first", id.path(r.Kept)))
+	if there, err := exists(id.path(r.Kept)); err == nil && there { // from another recovery
+		r.Kept += "-" + member.ID
 	}
 	return r, nil
 }
 
-// build makes the new log next to the old one. A repetition starts from scratch.
-func (o RecoverOptions) build(id *identity, r *recovery) error {
-	if kept, err := exists(id.path(r.Kept)); err != nil || kept {
-		return err // keep has run, so the new log is complete
+// build makes the new store inside raftDir, and checks what the later steps need. After an error, or after undo,
+// nothing of it is left.
+func (o RecoverOptions) build(id *identity, disk *survivorDisk, r *recovery) (undo func() error, err error) {
+	created := os.Mkdir(id.path(raftDir), 0o700) == nil
+	undo = func() error {
+		if err := os.RemoveAll(id.path(r.Built)); err != nil || !created {
+			return err
+		}
+		return id.drop(raftDir) // a start takes an empty directory for a volume that is not mounted
 	}
-	disk, err := openSurvivor(id, o.Logger)
-	if err != nil {
-		return err
+	if _, err := os.ReadDir(id.path(raftDir)); err != nil {
+		return nil, fmt.Errorf("%w; nothing was changed: mount its volume and check its permissions, or unmount it and move it away if it is lost", err)
 	}
-	defer func() { _ = disk.close() }()
-	s, err := inspect(id, disk)
-	if err != nil {
-		return err
+	if err := cmp.Or(raftstore.CheckMovable(id.path(raftDir)), o.writeStore(id, disk, r), checkRoom(id.path(r.Built)), checkRoom(id.dir)); err != nil {
+		_ = undo() // the next attempt deletes the rest
+		return nil, fmt.Errorf("%w; nothing was changed: a recovery needs room for one more snapshot, and permission to write to %s and its log's directories", err, id.dir)
 	}
-	if err := raftstore.Copy(disk.dir, id.path(recoveredDir)); err != nil {
-		return err
-	}
-	retired := []string{id.ID}
+	return undo, nil
+}
+
+// checkRoom returns an error unless the plan, the identity and a few directories fit into dir.
+func checkRoom(dir string) error {
+	probe := filepath.Join(dir, ".room.tmp")
+	return cmp.Or(localfile.Write(probe, make([]byte, 64<<10)), os.Remove(probe))
+}
+
+func (o RecoverOptions) writeStore(id *identity, disk *survivorDisk, r *recovery) error {
+	s := disk.summary
+	retired := []string{s.NodeID}
 	for _, m := range s.Members {
 		retired = append(retired, m.ID)
 	}
@@ -220,39 +259,36 @@ func (o RecoverOptions) build(id *identity, r *recovery) error {
 	if err != nil {
 		return err
 	}
-	return raftstore.Recover(id.path(recoveredDir), r.Member.ID, fsm.New(), last, o.Logger)
+	return disk.Recover(id.path(r.Built), r.Member.ID, fsm.New(), last, o.Logger)
 }
 
 // keep moves the old log aside, together with copies of the old identity, key and
 // certificate.
 func (o RecoverOptions) keep(id *identity, r *recovery) error {
-	if kept, err := exists(id.path(r.Kept)); err != nil || kept {
+	if r.Emptied {
+		return nil
+	}
+	if _, err := os.Stat(id.path(r.Built)); err != nil {
+		return fmt.Errorf("%w, so check that its volume is mounted", err)
+	}
+	if err := raftstore.Move(id.path(raftDir), id.path(r.Kept)); err != nil {
 		return err
 	}
 	for _, name := range []string{identityFile, certFile, keyFile} {
-		data, err := integrity.ReadFile(id.path(name))
-		if err == nil {
-			err = localfile.Write(id.path(raftDir+"/"+name), data)
+		err := id.drop(raftDir + "/" + name) // the copy that an earlier release made
+		if data, lost := os.ReadFile(id.path(name)); err == nil && lost == nil {
+			err = localfile.Write(id.path(r.Kept+"/"+name), data)
 		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) && !integrity.IsDamage(err) { // a damaged directory may lack it
+		if err != nil {
 			return err
 		}
 	}
-	return moveDir(id, raftDir, r.Kept)
+	r.Emptied = true
+	return integrity.WriteJSON(id.path(recoveryFile), r)
 }
 
-func (o RecoverOptions) swap(id *identity, _ *recovery) error {
-	if there, err := exists(id.path(raftDir)); err != nil || there {
-		return err
-	}
-	return moveDir(id, recoveredDir, raftDir)
-}
-
-func moveDir(id *identity, from, to string) error {
-	if err := os.Rename(id.path(from), id.path(to)); err != nil {
-		return err
-	}
-	return localfile.SyncDir(id.dir)
+func (o RecoverOptions) swap(id *identity, r *recovery) error {
+	return raftstore.Move(id.path(r.Built), id.path(raftDir))
 }
 
 // certify creates a key and a certificate for the new id.
@@ -286,7 +322,12 @@ func (o RecoverOptions) finish(id *identity, r *recovery) error {
 	if err := id.setPhase(phaseMember); err != nil {
 		return err
 	}
-	if err := errors.Join(id.drop(repairFile), localfile.SyncDir(id.dir)); err != nil {
+	for _, name := range []string{repairFile, resumedFile, savedDir, salvagedDir, r.Built} {
+		if err := os.RemoveAll(id.path(name)); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(localfile.SyncDir(id.path(raftDir)), localfile.SyncDir(id.dir)); err != nil {
 		return err
 	}
 	if err := id.drop(recoveryFile); err != nil {
@@ -295,24 +336,15 @@ func (o RecoverOptions) finish(id *identity, r *recovery) error {
 	return localfile.SyncDir(id.dir)
 }
 
-// recoveredBefore returns the earlier recovery if the disk is still as it left it: the
+// recoveredBefore reports whether the disk is still as a recovery left it: the
 // cluster had another UUID, this node is its only member, and the log is empty. A node
-// writes log entries as soon as it starts. Otherwise it returns nil.
-func (o RecoverOptions) recoveredBefore(id *identity) (*Recovered, error) {
-	disk, err := openSurvivor(id, o.Logger)
-	if err != nil {
-		return nil, err
-	}
-	s, err := inspect(id, disk)
-	empty, emptyErr := disk.Empty()
-	if err := errors.Join(err, emptyErr, disk.close()); err != nil {
-		return nil, err
-	}
+// writes log entries as soon as it starts.
+func recoveredBefore(id *identity, disk *survivorDisk) bool {
+	s := disk.summary
+	files, err := id.readFiles()
+	planned, _ := exists(id.path(recoveryFile))
 	alone := len(s.Members) == 1 && s.Members[0].ID == id.ID
-	if !empty || !alone || s.Damage != "" || len(s.PreviousUUIDs) == 0 {
-		return nil, nil
-	}
-	return recoveredOf(id, s)
+	return disk.EmptyLog && alone && s.Damage == "" && len(s.PreviousUUIDs) > 0 && !planned && err == nil && id.check(files) == nil
 }
 
 // recoveredOf describes that recovery. It wrote the identity file last.
@@ -332,7 +364,9 @@ func recoveredOf(id *identity, s Survivor) (*Recovered, error) {
 }
 
 // keptName is the name of the previous log in path.data, by its last term and index.
-func keptName(term, index uint64) string { return fmt.Sprintf("%s%d-%d", keptPrefix, term, index) }
+func keptName(term, index uint64) string {
+	return fmt.Sprintf("%s/before-recovery-%d-%d", raftDir, term, index)
+}
 
 // leaseTail is how long a running node of the previous cluster may still answer from its
 // old state. The recovery waits for its leases to expire, but not for the hours that

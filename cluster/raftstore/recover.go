@@ -116,7 +116,7 @@ func (s *Store) recover(id string, f *recoveringFSM, logger *Logger) error {
 	if err != nil {
 		return err
 	}
-	for _, old := range snapshots[1:] {
+	for _, old := range snapshots[min(1, len(snapshots)):] {
 		if err := os.RemoveAll(filepath.Join(s.dir, old.ID)); err != nil {
 			return err
 		}

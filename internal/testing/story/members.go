@@ -69,5 +69,5 @@ func DataDir(n *nodetest.Node) string { return filepath.Join(n.Dir, "data") }
 
 // RecoverOptions recover a cluster from the node, which must be stopped.
 func RecoverOptions(n *nodetest.Node) node.RecoverOptions {
-	return node.RecoverOptions{Dir: DataDir(n), Logger: slog.New(slog.DiscardHandler)}
+	return node.RecoverOptions{Dir: DataDir(n), NodeName: n.Name, Logger: slog.New(slog.DiscardHandler)}
 }

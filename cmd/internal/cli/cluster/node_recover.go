@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -29,20 +30,23 @@ func nodeRecoverCommand(p *cli.Program) *cobra.Command {
 		Use:   "recover",
 		Short: "Make a new cluster from one node's disk after the majority is lost for good",
 		Long: `Make a new cluster from the path.data of one surviving node, after the majority of
-the voters is lost for good. The node must be stopped.
+the voters is lost for good. If a node still serves, save a backup first. Then stop all
+nodes.
 
-Without --confirm, the command only prints what the disk contains. Run it on every
-surviving node, and choose the one with the highest last term, then the highest last
-index. On that node only, run it with --confirm, then start the node. On the others,
-copy path.data to a safe place, delete it, and let them join again.
+Without --confirm, the command prints what the disk contains, and checks room and
+permissions. Run it on every surviving node, and choose the one with the highest last
+term, then the highest last index. On that node only, run it with --confirm, then start
+the node. The other nodes must stay stopped until you have emptied their path.data,
+because they could resume the previous cluster. Then let them join again.
 
 Changes that the lost majority acknowledged after the last index of the chosen node
 are lost. For example, a token that was deleted then is valid again.
 
-If the disk is damaged, the command uses the newest intact snapshot, and the log up to
-its first damaged entry. It prints how far the log can be trusted, and how far it once
-reached. Revocations after the trusted part are lost, so an intact node's disk or a
-newer backup may be better. See ` + damageRunbook + `.`,
+If the disk is damaged, the command uses the newest intact snapshot or the state that
+the node saved in raft.saved, and the log up to its first damaged entry. It prints how
+far the log can be trusted, and how far it once reached. Revocations after the trusted
+part are lost, so an intact node's disk or a newer backup may be better.
+See ` + damageRunbook + `.`,
 		Args: cobra.NoArgs,
 	}
 	output := cli.OutputFlag(cmd.Flags())
@@ -60,15 +64,15 @@ newer backup may be better. See ` + damageRunbook + `.`,
 		if err := localfile.ActAsOwner(s.PathData); err != nil {
 			return err
 		}
-		logger := cli.NewLogger(p.Stderr, slog.LevelWarn, "text")
+		o := node.RecoverOptions{Dir: s.PathData, NodeName: s.NodeName, Logger: cli.NewLogger(p.Stderr, slog.LevelWarn, "text")}
 		if confirm {
-			return recoverNode(cmd.Context(), p, s.PathData, logger, output)
+			return recoverNode(cmd.Context(), p, o, output)
 		}
-		survivor, err := node.Inspect(s.PathData, logger)
-		if err != nil {
+		survivor, err := node.DryRun(o)
+		if survivor.ClusterUUID == "" {
 			return err
 		}
-		return p.Print(output, recovered{Survivor: &survivor}, func(w io.Writer) error { return printSurvivor(p, w, survivor) })
+		return errors.Join(p.Print(output, recovered{Survivor: &survivor}, func(w io.Writer) error { return printSurvivor(p, w, survivor) }), err)
 	}
 	return cmd
 }
@@ -116,7 +120,8 @@ Nothing was changed. Only if the majority of the voters is lost for good:
   1. Run this on every surviving node. Choose the one with the highest last term, then
      the highest last index.
   2. On that node only, run it with --confirm, then start the node.
-  3. On the others, copy path.data to a safe place, delete it, and let them join again.
+  3. The other nodes must stay stopped until you have emptied their path.data. Keep a
+     copy of it, and then let them join again.
 `)
 	return nil
 }
@@ -136,8 +141,9 @@ after that. Stop or isolate the other nodes first.
 `, wait.Round(100*time.Millisecond), rest.Round(time.Second))
 }
 
-func recoverNode(ctx context.Context, p *cli.Program, dir string, logger *slog.Logger, output *cli.Choice) error {
-	done, err := node.Recover(ctx, node.RecoverOptions{Dir: dir, Logger: logger, Waiting: func(wait, rest time.Duration) { waitingForLeases(p, wait, rest) }})
+func recoverNode(ctx context.Context, p *cli.Program, o node.RecoverOptions, output *cli.Choice) error {
+	o.Waiting = func(wait, rest time.Duration) { waitingForLeases(p, wait, rest) }
+	done, err := node.Recover(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -162,8 +168,8 @@ or a password that was changed, is valid again. List the tokens with
 'jeton token list ACCOUNT', and revoke or rotate those in doubt. For 24 hours,
 revocations warn that a guard of the previous cluster may still admit the caller.
 
-Start this node now. Before you start any other node of the previous cluster, move
-everything out of its path.data: two such nodes could still be the previous cluster.
+Start this node now. The other nodes must stay stopped until you have moved everything
+out of their path.data, because even damaged nodes could resume the previous cluster.
 Keep their audit logs, which have the lost changes.
 `)
 	return nil

@@ -131,7 +131,7 @@ func TestAnInterruptedRecoveryResumes(t *testing.T) {
 		c, survivor, kept := lost(t, "kept")
 		crash := errors.New("crash")
 
-		for _, at := range []string{"build", "keep", "swap", "certify", "finish"} {
+		for _, at := range []string{"keep", "swap", "certify", "finish"} {
 			o := story.RecoverOptions(survivor)
 			o.Step = func(step string) error {
 				if step == at {

@@ -1,0 +1,106 @@
+package raftstore
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"syscall"
+
+	"jeton/internal/system/localfile"
+)
+
+// damagedPrefix begins the name of the directory that has a damaged store. That directory is inside of the store's
+// own, which may be a mount point or a link.
+const damagedPrefix = "damaged-"
+
+var (
+	damagedName     = regexp.MustCompile(`^` + damagedPrefix + `[a-z0-9]+$`)
+	ownSnapshotName = regexp.MustCompile(`^\d+-\d+-\d+(\.tmp)?$`)
+)
+
+// MoveAside moves the files of a damaged store into a directory that is named after their node's id, and deletes
+// any earlier such directory. It can be repeated after a crash.
+func MoveAside(dir, id string) (kept string, err error) {
+	kept = filepath.Join(dir, damagedPrefix+id)
+	entries, _ := os.ReadDir(dir) // Move reports a directory that it cannot use
+	for _, e := range entries {
+		if path := filepath.Join(dir, e.Name()); path != kept && e.IsDir() && damagedName.MatchString(e.Name()) {
+			if err := os.RemoveAll(path); err != nil {
+				return "", err
+			}
+		}
+	}
+	return kept, Move(dir, kept)
+}
+
+// ownNames returns the relative paths of all that a node may have written to its store's directory. The address
+// book and the list of members are there too.
+func ownNames(dir string) []string {
+	names := []string{logFile, endFile, "peers.json", "members.json"}
+	entries, err := os.ReadDir(filepath.Join(dir, snapshotsDir))
+	if err != nil {
+		return append(names, snapshotsDir)
+	}
+	for _, e := range entries {
+		if ownSnapshotName.MatchString(e.Name()) {
+			names = append(names, filepath.Join(snapshotsDir, e.Name()))
+		}
+	}
+	return names
+}
+
+// CheckMovable returns an error if Move lacks a permission in dir.
+func CheckMovable(dir string) error {
+	for _, name := range append(ownNames(dir), snapshotsDir, ".") {
+		if info, err := os.Stat(filepath.Join(dir, name)); err != nil || !info.IsDir() {
+			continue
+		}
+		if err := localfile.CheckWritable(filepath.Join(dir, name, "probe")); err != nil && lossOf(err) == nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Move durably moves a store's files to another directory, and leaves all other files. Either directory may be a
+// link or a mount point, or contain the other. Move can be repeated after a crash.
+func Move(from, to string) error {
+	if err := localfile.MkdirPrivate(to); err != nil {
+		return err
+	}
+	for _, name := range ownNames(from) {
+		if err := move(filepath.Join(from, name), filepath.Join(to, name)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// move renames a file or a directory, if it exists. overlayfs cannot rename a directory of a lower layer, so move
+// then takes one file at a time.
+func move(from, to string) error {
+	info, statErr := os.Lstat(from)
+	if errors.Is(statErr, fs.ErrNotExist) {
+		return nil
+	}
+	if err := cmp.Or(statErr, localfile.MkdirPrivate(filepath.Dir(to))); err != nil {
+		return err
+	}
+	err := os.Rename(from, to)
+	if err != nil && info.IsDir() {
+		var entries []fs.DirEntry
+		entries, err = os.ReadDir(from)
+		for _, e := range entries {
+			err = cmp.Or(err, move(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())))
+		}
+	} else if errors.Is(err, syscall.EXDEV) { // the snapshots have their own volume
+		err = copyFile(from, to)
+	}
+	if err := cmp.Or(err, localfile.SyncDir(filepath.Dir(to))); err != nil {
+		return err
+	}
+	return cmp.Or(os.RemoveAll(from), localfile.SyncDir(filepath.Dir(from)))
+}
