@@ -109,7 +109,10 @@ func (n *Node) planRepair(found *lostData) (err error) {
 	if n.cluster == nil {
 		r.Promises = raftstore.RecordedPromises(n.id.path(raftDir))
 	} else if r.Resumable {
-		r.Promises, rescue.lost, rescue.saved = n.cluster.Promises(), n.cluster, false
+		r.Promises = n.cluster.Promises()
+		if n.state.Current().Index() > 0 {
+			rescue.lost, rescue.saved = n.cluster, false
+		}
 	}
 	if n.resumed != nil {
 		r.follow(n.resumed)

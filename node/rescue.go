@@ -25,9 +25,9 @@ type rescue struct {
 }
 
 // keep writes whatever the data directory lacks.
-func (r *rescue) keep(ctx context.Context, now time.Time) error {
+func (r *rescue) keep(ctx context.Context) error {
 	id := r.certs.id
-	if id.lacks(identityFile) && r.plan.justMoved(now) {
+	if id.lacks(identityFile) && r.plan.justMoved(r.certs.now()) {
 		r.recorded = false
 		return nil // the whole directory is elsewhere, and new files would be in its way
 	}
@@ -59,6 +59,7 @@ func (r *rescue) keepState(ctx context.Context, id *identity) error {
 	if r.saved = err == nil; !r.saved {
 		return fmt.Errorf("its state is only in memory, so do not stop it: %w", err)
 	}
+	r.certs.log.Info("this node has saved its state, in case `jeton node recover` needs it", "path", id.path(savedDir))
 	return nil
 }
 
@@ -75,7 +76,7 @@ const saveTimeout = time.Minute
 func (n *Node) keepRescue() {
 	ctx, cancel := context.WithTimeout(context.Background(), saveTimeout)
 	defer cancel()
-	if err := n.supervisor.rescue.keep(ctx, n.clock.Now()); err != nil {
+	if err := n.supervisor.rescue.keep(ctx); err != nil {
 		n.log.Error(cannotKeep, "error", err)
 	}
 }

@@ -139,7 +139,7 @@ func (w *waiter) keepFiles(ctx context.Context) {
 		w.release()
 		w.unlock = nil
 	}
-	if err := w.keep(ctx, w.n.clock.Now()); err != nil && w.unkept.Due(logthrottle.Own) {
+	if err := w.keep(ctx); err != nil && w.unkept.Due(logthrottle.Own) {
 		w.n.log.Error(cannotKeep, "error", err)
 	}
 	if w.unlock == nil {

@@ -15,6 +15,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/system/dnscache"
+	"jeton/internal/system/machine"
 )
 
 // listenAddress is one of a node's two ports, resolved.
@@ -270,5 +271,5 @@ const lookupTimeout = 5 * time.Second
 func lookupHost(name string) ([]netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
-	return net.DefaultResolver.LookupNetIP(ctx, "ip", name)
+	return dnscache.Lookup(machine.Machine{})(ctx, "ip", name)
 }
