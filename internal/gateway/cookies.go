@@ -9,6 +9,9 @@ const ConsoleCookieName = `(?:__[A-Za-z-]+-)?jeton_(?:session|notice|login[^=;]*
 // ConsoleCookie matches one of the console's cookies between the semicolons of a Cookie header.
 func (values) ConsoleCookie() string { return `\s*` + ConsoleCookieName + `=[^;]*` }
 
+// ConsoleCookieBeforeComma also ends at a comma, with which Apache joins Cookie lines. The console's values have no commas.
+func (values) ConsoleCookieBeforeComma() string { return `\s*` + ConsoleCookieName + `=[^;,]*` }
+
 // SetsConsoleCookie matches a whole Set-Cookie header. A browser sends only the value of a cookie without a
 // name, so "=jeton_session=x" counts too.
 func (values) SetsConsoleCookie() string { return `^[\s=]*` + ConsoleCookieName + `(?:[=;].*)?$` }

@@ -93,6 +93,9 @@ func (d *deployment) sendCookies(path string, credential ...string) string {
 		{[]string{"Cookie", others + ";" + own}, others},
 		{[]string{"Cookie", mixed}, others},
 		{[]string{"Cookie", others, "Cookie", own}, others},
+		{[]string{"Cookie", own, "Cookie", others}, others},
+		{[]string{"Cookie", others + "; " + own, "Cookie", others}, others + "; " + others},
+		{[]string{"Cookie", others, "Cookie", consoleCookies[0], "Cookie", consoleCookies[1], "Cookie", others}, others + "; " + others},
 	}, func(v variant) string {
 		r := d.ask("GET", path, "", append(v.headers, credential...)...)
 		if r.status != http.StatusOK {
