@@ -77,7 +77,7 @@ type Gate struct {
 // waiter is work that is parked at the Gate.
 type waiter struct {
 	since    time.Duration
-	gone     <-chan struct{} // closed when the client has disconnected
+	gone     func() bool // reports whether the client has disconnected
 	admitted chan bool
 }
 
@@ -107,7 +107,12 @@ func (g *Gate) Shed() (counts [NumClasses]uint64) {
 // Wait parks the caller until its turn. It returns false if the work must be shed, because it has waited for too
 // long or ctx has ended.
 func (g *Gate) Wait(ctx context.Context, class Class, party Party) (admitted bool) {
-	w := waiter{g.now(), ctx.Done(), make(chan bool, 1)}
+	return g.WaitUnless(func() bool { return ctx.Err() != nil }, class, party)
+}
+
+// WaitUnless is like Wait, but calls gone to learn whether the client has disconnected. gone must not block.
+func (g *Gate) WaitUnless(gone func() bool, class Class, party Party) (admitted bool) {
+	w := waiter{g.now(), gone, make(chan bool, 1)}
 	g.mu.Lock()
 	if !g.running {
 		g.mu.Unlock()
@@ -122,7 +127,7 @@ func (g *Gate) Wait(ctx context.Context, class Class, party Party) (admitted boo
 	if <-w.admitted {
 		return true
 	}
-	if g.shed[class].Add(1); ctx.Err() == nil {
+	if g.shed[class].Add(1); !gone() {
 		g.OnShed(class, party)
 	}
 	return false
@@ -204,10 +209,9 @@ func (g *Gate) round(stopping bool) (parked bool) {
 		}
 		for share := class.share(); share > 0 && !queue.empty(); {
 			w := queue.pop()
-			select {
-			case <-w.gone:
+			if w.gone() {
 				w.admitted <- false
-			default:
+			} else {
 				w.admitted <- true
 				share--
 			}

@@ -90,6 +90,9 @@ func (c *conn) CloseWrite() error { return c.socket.CloseWrite() }
 // SetLinger is that of net.TCPConn.
 func (c *conn) SetLinger(seconds int) error { return c.socket.SetLinger(seconds) }
 
+// SyscallConn implements syscall.Conn.
+func (c *conn) SyscallConn() (syscall.RawConn, error) { return c.raw, nil }
+
 // transfer makes the system call read or write. p must not be empty.
 func transfer(call, fd uintptr, p []byte) (int, syscall.Errno) {
 	for {

@@ -87,8 +87,10 @@ var errHandshakeShed = errors.New("this node is overloaded")
 func limitHandshakes(config *tls.Config, gate *overload.Gate) {
 	next := config.GetConfigForClient
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		ctx := hello.Context()
-		if gate.IsLate() && !gate.Wait(ctx, overload.Handshake, overload.Party{Source: clientConn(ctx).Source()}) {
+		// Nothing reads the connection during the wait, so the context does not end when the client disconnects.
+		conn := clientConn(hello.Context())
+		gone := func() bool { return disconnected(conn.Conn) }
+		if gate.IsLate() && !gate.WaitUnless(gone, overload.Handshake, overload.Party{Source: conn.Source()}) {
 			return nil, errHandshakeShed
 		}
 		if next == nil {
