@@ -7,8 +7,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"jeton/internal/overload"
 )
 
 // manifests returns the objects that `kubectl apply -k` sends.
@@ -207,6 +210,14 @@ func TestProbesUseTheRightPathsAndPort(t *testing.T) {
 		get, _ := container(t).at(probe, "httpGet").(object)
 		if get["path"] != path || get["port"] != "https" || get["scheme"] != "HTTPS" {
 			t.Errorf("%s: %v", probe, get)
+		}
+	}
+}
+
+func TestProbesWaitForALateNode(t *testing.T) {
+	for _, probe := range []string{"startupProbe", "livenessProbe", "readinessProbe"} {
+		if seconds, _ := container(t).at(probe, "timeoutSeconds").(int); time.Duration(seconds)*time.Second < overload.ProbeTimeout {
+			t.Errorf("%s waits %d s, want at least %v", probe, seconds, overload.ProbeTimeout)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"jeton/internal/overload"
 	"jeton/internal/requirement"
 )
 
@@ -44,6 +45,18 @@ type values struct {
 	// Public is a regular expression, without anchors, for public paths as the client wrote them.
 	Public string
 	Parent object
+}
+
+// ProbeTimeout is how long a gateway's health probe waits for a node.
+func (values) ProbeTimeout() time.Duration { return overload.ProbeTimeout }
+
+// HangTimeout is how long probes need to detect a hung node. Caddy and Traefik wait that long for every response,
+// because their transport's timeouts also limit probes, and an earlier retry could choose the hung node again.
+func (v values) HangTimeout() time.Duration { return v.ProbeTimeout() + time.Second }
+
+// RetryTimeout leaves time for a retry after that many hung nodes were detected, one after the other.
+func (v values) RetryTimeout(hung int) time.Duration {
+	return time.Duration(hung)*v.HangTimeout() + time.Second
 }
 
 // NginxPatience is for how many seconds nginx tries further nodes. A service with an outage time needs only one, but

@@ -32,6 +32,9 @@ const (
 	NumClasses
 )
 
+// ProbeTimeout is how long a health probe must wait for a node. A late node can queue the probe for most of that time.
+const ProbeTimeout = 3 * time.Second
+
 var classes = [NumClasses]struct {
 	name     string
 	perCore  int           // how many a round admits

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	generator "jeton/internal/gateway"
+	"jeton/internal/overload"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -46,6 +47,10 @@ func traffic(t *testing.T, gateways []*gateway, token string, limit time.Duratio
 	defer clients.Wait()
 	defer done.Store(true)
 	for _, g := range gateways {
+		limit := limit
+		if g.name == "caddy" || g.name == "traefik" { // their requests cannot time out before their probes
+			limit += overload.ProbeTimeout
+		}
 		for _, token := range []string{token, token, token, token[:len(token)-8] + "AAAAAAAA"} {
 			valid := !strings.HasSuffix(token, "AAAAAAAA")
 			clients.Go(func() {

@@ -425,7 +425,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/gateway",
-		ours: []string{"internal/headers", "internal/requirement"},
+		ours: []string{"internal/headers", "internal/overload", "internal/requirement"},
 	},
 	{
 		pkg: "internal/requirement",
