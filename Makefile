@@ -162,7 +162,7 @@ variants: ## the simulation with each known way of getting the protocol wrong: i
 powerloss: ## what nodes make of a disk after a power cut: IMAGES=1000 of each story
 	cd test && $(GO) test -count 1 -timeout $(TIMEOUT) ./powerloss -powerloss.images=$(IMAGES)
 
-damage: ## a data directory damaged in 6,000 ways, from SEED=1, and every bit of a log flipped; docs/internals/testing.md
+damage: ## a data directory damaged in 6,600 ways, from SEED=1, and every bit of a log flipped; docs/internals/testing.md
 	$(GO) test -v -count 1 -timeout 1h -run '^TestADamagedDirectory' ./internal/testing/story/damage -sweep.ways 2000 -sweep.seed $(or $(filter-out 0,$(SEED)),1)
 	$(GO) test -count 1 -timeout 1h -run '^TestNoFlippedBit' ./cluster/raftstore -every-bit
 

@@ -31,6 +31,12 @@ var (
 
 // The sweep uses a lone node, which cannot hide damage by a repair.
 func TestADamagedDirectoryStartsAsItWasOrSaysThatItIsDamaged(t *testing.T) {
+	forEachDirectory(t, func(t *testing.T, prepare func(*testing.T) *site) {
+		testkit.Virtual(t, func(t *testing.T) { sweep(prepare(t), *sweepWays, drawDamage) })
+	})
+}
+
+func forEachDirectory(t *testing.T, test func(t *testing.T, prepare func(*testing.T) *site)) {
 	t.Parallel()
 	for name, prepare := range map[string]func(t *testing.T) *site{
 		"a log": func(t *testing.T) *site {
@@ -57,7 +63,7 @@ func TestADamagedDirectoryStartsAsItWasOrSaysThatItIsDamaged(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testkit.Virtual(t, func(t *testing.T) { sweep(prepare(t)) })
+			test(t, prepare)
 		})
 	}
 }
@@ -70,7 +76,7 @@ func quickly(tune func(*node.Options)) func(*node.Options) {
 	}
 }
 
-func sweep(s *site) {
+func sweep(s *site, ways int, draw func(random *rand.Rand, intact image, way int, free func(page int) bool) damage) {
 	n := s.Nodes[0]
 	s.revoke()
 	testkit.Eventually(s.t, "the first comparison", func() bool { return story.HasAgreed(n, s.Nodes) })
@@ -81,13 +87,13 @@ func sweep(s *site) {
 	vote, free := voteOf(n), freePages(s.t, story.LogFile(n))
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	started := 0
-	for way := range *sweepWays {
-		d := drawDamage(random, intact, way, free)
-		d.image.write(s.t, story.DataDir(n))
+	for way := range ways {
+		d := draw(random, intact, way, free)
+		d.write(s.t, story.DataDir(n))
 		if found := voteOf(n); found != vote && !strings.Contains(found, "is damaged") {
 			s.t.Errorf("%s: the store has %s, want %s", d.text, found, vote)
 		}
-		d.image.write(s.t, story.DataDir(n))
+		makeReadable := d.write(s.t, story.DataDir(n))
 		switch err := n.TryStart(""); {
 		case err == nil:
 			started++
@@ -98,11 +104,14 @@ func sweep(s *site) {
 			n.Drop()
 		case d.harmless || !strings.Contains(err.Error(), "is damaged") || !strings.Contains(err.Error(), runbook) || strings.Contains(err.Error(), "\n"):
 			s.t.Errorf("%s: %v", d.text, err)
-		case !maps.Equal(d.image.store(), readImage(s.t, story.DataDir(n)).store()):
-			s.t.Errorf("%s: the start has changed the damaged log or snapshots", d.text)
+		default:
+			makeReadable()
+			if !maps.Equal(d.image.store(), readImage(s.t, story.DataDir(n)).store()) {
+				s.t.Errorf("%s: the start has changed the damaged log or snapshots", d.text)
+			}
 		}
 	}
-	s.t.Logf("%d ways in %d files: %d started as they were, and %d said that they are damaged", *sweepWays, len(intact), started, *sweepWays-started)
+	s.t.Logf("%d ways in %d files: %d started as they were, and %d said that they are damaged", ways, len(intact), started, ways-started)
 }
 
 func stateOf(n *nodetest.Node) string {
@@ -194,15 +203,28 @@ type damage struct {
 	text     string
 	image    image
 	harmless bool // the node must start
+	// failReads, unless it is nil, makes a part of the written image unreadable.
+	failReads func(dir string) (undo func())
 }
 
-// drawDamage damages the log in every second way, and all files in turn in the others.
-func drawDamage(random *rand.Rand, intact image, way int, free func(page int) bool) damage {
-	paths := slices.Sorted(maps.Keys(intact))
-	path := logPath
-	if way%2 == 1 {
-		path = paths[way/2%len(paths)]
+func (d damage) write(t *testing.T, dir string) (makeReadable func()) {
+	d.image.write(t, dir)
+	if d.failReads == nil {
+		return func() {}
 	}
+	return d.failReads(dir)
+}
+
+// victim returns the log in every second way, and all files in turn in the others.
+func (files image) victim(way int) (path string) {
+	if way%2 == 0 {
+		return logPath
+	}
+	return slices.Sorted(maps.Keys(files))[way/2%len(files)]
+}
+
+func drawDamage(random *rand.Rand, intact image, way int, free func(page int) bool) damage {
+	path := intact.victim(way)
 	data, pageSize := []byte(intact[path]), os.Getpagesize()
 	if path != logPath {
 		pageSize = min(pageSize, max(1, len(data)/4))
