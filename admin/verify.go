@@ -34,8 +34,9 @@ type VerifiedNode struct {
 // FileReport is what a node has found in its files.
 type FileReport struct {
 	FilesChecked bool   `json:"checked"`
-	Damage       string `json:"damage,omitempty"` // that remains
-	Cured        string `json:"cured,omitempty"`  // damage that the check has found and repaired
+	Damage       string `json:"damage,omitempty"`  // that remains
+	Cured        string `json:"cured,omitempty"`   // damage that the check has found and repaired
+	Failure      string `json:"failure,omitempty"` // why the files were not checked
 }
 
 const (
@@ -60,7 +61,7 @@ func (s *Service) VerifyNodes(ctx context.Context, who security.Identity) (Verif
 	for _, verdict := range verdicts {
 		n := VerifiedNode{Node: verdict.Node, FileReport: files[verdict.ID], StateCompared: verdict.Absence == "", Differences: verdict.Differences, Absence: verdict.Absence}
 		if n.Damage = cmp.Or(n.Damage, overview.Members[n.ID].Damage); !n.FilesChecked {
-			n.Absence = cmp.Or(n.Absence, "it has not checked its files in time, or has stopped")
+			n.Absence = cmp.Or(n.Absence, n.Failure, "it has not checked its files in time, or has stopped")
 		}
 		v.Verified = v.Verified && n.Absence == "" && n.Damage == "" && n.Differences == nil
 		v.Nodes = append(v.Nodes, n)

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,7 +30,8 @@ type upkeep struct {
 	c       *Cluster
 	mu      longlock.Mutex // one verification at a time
 	uncured atomic.Pointer[integrity.Damage]
-	due     time.Time // of the next verification; only check uses it
+	failure atomic.Pointer[error] // see Unverified
+	due     time.Time             // of the next verification; only check uses it
 }
 
 // AddChecksums makes this node's store keep a checksum with everything that it holds. It is for a cluster whose
@@ -61,6 +63,9 @@ func (c *Cluster) SaveState(ctx context.Context) {
 	}
 }
 
+// Unverified returns why the latest verification of the files has failed, unless that was damage.
+func (c *Cluster) Unverified() error { return *cmp.Or(c.upkeep.failure.Load(), new(error)) }
+
 // check verifies the store if a read has failed, or if that is due.
 func (u *upkeep) check() {
 	c, rate := u.c, 0
@@ -68,6 +73,8 @@ func (u *upkeep) check() {
 	case u.uncured.Load() != nil:
 		sleep(c.ctx, cureAgainAfter)
 	case c.store.NeedsVerifying():
+	case c.Unverified() != nil:
+		rate = verifyRate
 	case u.due.IsZero():
 		u.due = time.Now().Add(c.timing.Verify) // the start has read everything
 		return
@@ -77,7 +84,6 @@ func (u *upkeep) check() {
 		u.due, rate = time.Now().Add(c.timing.Verify), verifyRate
 	}
 	if _, err := u.verify(c.ctx, rate); err != nil && !integrity.IsDamage(err) && c.ctx.Err() == nil {
-		c.log.Warn("cannot verify this node's files; check the disk of path.data", "error", err)
 		sleep(c.ctx, cureAgainAfter)
 	}
 }
@@ -92,6 +98,11 @@ func (u *upkeep) verify(ctx context.Context, rate int) (cured *integrity.Damage,
 		if _, err = c.store.Verify(ctx, 0); err == nil {
 			cured = damage
 		}
+	}
+	if err == nil || integrity.IsDamage(err) {
+		u.failure.Store(nil)
+	} else if ctx.Err() == nil && u.failure.Swap(new(err)) == nil {
+		c.log.Warn("cannot verify this node's files; check the permissions and the disk of path.data", "error", err)
 	}
 	switch {
 	case u.stopIfBroken():

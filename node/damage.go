@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,7 @@ func (l *lostData) mayPass() bool {
 // findings is the damage that has not stopped the node.
 type findings struct {
 	identity       atomic.Pointer[integrity.Damage] // to the files by which the node proves its id
+	identityErr    atomic.Pointer[error]            // the result of the latest check of those files
 	intactIdentity atomic.Uint32                    // the checksum of those files when they were last verified
 	cure           atomic.Pointer[fsm.Repair]       // the latest repair without a rejoin; only At and Cause are set
 }
@@ -197,6 +199,11 @@ func (n *Node) integrityProblem() string {
 	if kinds := n.comparer.Differences(); kinds != nil {
 		return fmt.Sprintf("the state of %s differs from that of other nodes, in %s; run `jeton node verify`, and see %s", n.Name(), strings.Join(kinds, ", "), integrity.Runbook)
 	}
+	if c := n.adapter.cluster.Load(); c != nil {
+		if err := cmp.Or(c.Unverified(), *cmp.Or(n.findings.identityErr.Load(), new(error))); err != nil {
+			return fmt.Sprintf("%s cannot verify its files: %v; the node works, but may not start again; check the permissions and the disk of path.data", n.Name(), err)
+		}
+	}
 	return ""
 }
 
@@ -215,6 +222,8 @@ func (n *Node) verifyFiles(ctx context.Context) (r admin.FileReport) {
 	}
 	if integrity.IsDamage(err) {
 		r.Damage = err.Error()
+	} else if err != nil && ctx.Err() == nil {
+		r.Failure = "it cannot check its files: " + err.Error()
 	}
 	r.FilesChecked = err == nil || r.Damage != ""
 	return r

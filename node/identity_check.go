@@ -82,6 +82,7 @@ func (n *Node) checkIdentity() error {
 	}
 	damage, _ := errors.AsType[*integrity.Damage](err)
 	n.findings.identity.Store(damage)
+	n.findings.identityErr.Store(&err)
 	return err
 }
 
