@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"jeton/cluster/peer"
+	"jeton/internal/integrity"
 	"jeton/node/settings"
 )
 
@@ -124,7 +125,9 @@ func (n *Node) rejoin(_ context.Context, peers net.Listener) error {
 	}
 	// Without its log the node could vote twice in a term and would forget entries that
 	// it has acknowledged. A volume that is not mounted looks like this.
-	if there, err := exists(n.id.path(raftLog)); err != nil {
+	if there, err := exists(n.id.path(raftLog)); integrity.IsUnreadable(err) {
+		return asLostData(integrity.Damaged(n.id.path(raftLog), integrity.ErrUnreadable))
+	} else if err != nil {
 		return err
 	} else if !there && looksUnmounted(n.id.path(raftDir)) {
 		return errNeedsOperator(errMissingLog(n.id), volumeMayReturn(n.id.path(raftDir)))

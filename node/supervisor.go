@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/integrity"
+	"jeton/internal/system/localfile"
 )
 
 // supervisor starts a node again in the same process after it has found damage. Nothing of the damaged run
@@ -49,6 +52,9 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 	return n, nil
 }
 
+// fullDiskRetry is the pause between starts on a disk that takes no write at all, such as a full btrfs.
+const fullDiskRetry = 10 * time.Second
+
 // start begins a run. If that finds damage, it begins a run that waits, and then a run that resumes or
 // repairs the node.
 func (s *supervisor) start(ctx context.Context) (*Node, error) {
@@ -71,6 +77,13 @@ func (s *supervisor) start(ctx context.Context) (*Node, error) {
 			n.giveWay()
 			err = pause(ctx, joinRetryMax)
 			s.current.Load().keepRescue()
+		case localfile.IsFull(err) && n.id != nil && n.id.Phase == phaseMember && n.cluster == nil:
+			n.log.Error("this node starts once its disk has room; see docs/operate/disk.md", "error", err)
+			err = pause(ctx, fullDiskRetry) // the run answers /livez meanwhile
+			n.giveWay()
+		case integrity.IsUnreadable(err):
+			err = fmt.Errorf("%w; the disk or its file system is damaged; see %s", err, integrity.Runbook)
+			fallthrough
 		default:
 			_ = n.close(ctx)
 		}

@@ -25,13 +25,14 @@ type scan struct {
 	// inUse is the end of the snapshot on which a running Raft relies, even if an older one and the log could
 	// replace it.
 	inUse uint64
-	// keep, unless it is nil, gets every intact entry.
+	// keep, unless it is nil, gets every intact entry. In a damaged log, it can get an entry twice.
 	keep func(*raft.Log)
 	// uncached makes the reads come from the disk, except for the pages that bbolt has mapped.
 	uncached bool
 
 	snapshot *storedSnapshot   // the newest intact one, or nil
 	others   []*storedSnapshot // the states of those that are older were not read
+	unlisted bool              // whether the disk cannot return the directory of the snapshots
 
 	bounds
 	values   map[string][]byte
@@ -65,7 +66,7 @@ func (s *scan) readSnapshots(pace io.Writer) error {
 		forgetCached(filepath.Join(s.dir, snapshotsDir))
 	}
 	found, err := listSnapshots(filepath.Join(s.dir, snapshotsDir))
-	if err != nil {
+	if s.unlisted = integrity.IsUnreadable(err); err != nil && !s.unlisted {
 		return err
 	}
 	for _, snapshot := range found {
@@ -109,10 +110,22 @@ func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
 	if first := cmp.Or(metaErr, treeErr); failedRead(first) && lossOf(first) == nil {
 		return first
 	}
+	if treeErr != nil && s.keep != nil {
+		s.keepEntriesOf(file, info.Size(), meta.Previous())
+	}
 	if s.broken = cmp.Or(metaErr, treeErr, s.broken); info.Size() == 0 {
 		s.broken = errors.New("it is empty")
 	}
 	return err
+}
+
+// keepEntriesOf passes the intact entries of a further tree to keep, and ignores that tree's damage.
+func (s *scan) keepEntriesOf(file *os.File, size int64, tree boltfile.Meta) {
+	scratch := *s
+	_ = boltfile.Walk(file, size, tree, map[string]boltfile.Visit{"logs": func(key, value []byte) bool {
+		scratch.readEntry(key, value)
+		return true
+	}})
 }
 
 // readEntry gets the entries in descending order.
@@ -166,6 +179,8 @@ func (s *scan) loss() *integrity.Damage {
 	switch {
 	case s.broken != nil:
 		return s.inLog(s.broken)
+	case s.unlisted:
+		return integrity.Damaged(filepath.Join(s.dir, snapshotsDir), integrity.ErrUnreadable)
 	case s.inUse > covered:
 		return s.lostSnapshot(s.inUse)
 	case s.badIndex > covered:

@@ -8,12 +8,13 @@ import (
 	"hash/crc64"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"jeton/internal/integrity"
@@ -41,24 +42,40 @@ type snapshotMeta struct {
 	CRC []byte
 }
 
+// parseSnapshotName accepts only the names that Raft gives. Any other name, such as ID.bak, belongs to an operator.
+func parseSnapshotName(name string) (named raft.SnapshotMeta, ok bool) {
+	const format = "%d-%d-%d"
+	var created int64
+	_, err := fmt.Sscanf(name, format, &named.Term, &named.Index, &created)
+	named.ID = fmt.Sprintf(format, named.Term, named.Index, created)
+	return named, err == nil && named.ID == name
+}
+
 // listSnapshots returns the complete snapshots, the newest first. It checks their metadata and sizes.
-func listSnapshots(dir string) (found []*storedSnapshot, err error) {
+func listSnapshots(dir string) ([]*storedSnapshot, error) {
+	found, err := snapshotsByName(dir)
+	for _, s := range found {
+		named := s.meta.SnapshotMeta
+		s.meta = snapshotMeta{}
+		if err := s.readMeta(named); err != nil {
+			return nil, err
+		}
+		// The name stands in for metadata that is damaged.
+		s.meta.ID, s.meta.Term, s.meta.Index = named.ID, named.Term, named.Index
+	}
+	return found, err
+}
+
+// snapshotsByName returns the complete snapshots, the newest first, without reading their files.
+func snapshotsByName(dir string) (found []*storedSnapshot, err error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	for _, e := range entries {
-		var named raft.SnapshotMeta
-		if _, err := fmt.Sscanf(e.Name(), "%d-%d-", &named.Term, &named.Index); err != nil || !e.IsDir() || strings.HasSuffix(e.Name(), ".tmp") {
-			continue
+		if named, ok := parseSnapshotName(e.Name()); ok && e.IsDir() {
+			found = append(found, &storedSnapshot{dir: filepath.Join(dir, e.Name()), meta: snapshotMeta{SnapshotMeta: named}})
 		}
-		s := &storedSnapshot{dir: filepath.Join(dir, e.Name())}
-		if err := s.readMeta(named); err != nil {
-			return nil, err
-		}
-		// The name stands in for metadata that is damaged.
-		s.meta.ID, s.meta.Term, s.meta.Index = e.Name(), named.Term, named.Index
-		found = append(found, s)
 	}
 	slices.SortFunc(found, func(a, b *storedSnapshot) int {
 		return cmp.Or(cmp.Compare(b.meta.Term, a.meta.Term), cmp.Compare(b.meta.Index, a.meta.Index), cmp.Compare(b.meta.ID, a.meta.ID))
@@ -117,6 +134,20 @@ func (s *storedSnapshot) checkState(pace io.Writer) error {
 	return nil
 }
 
+// openSnapshot verifies the snapshot in dir, and opens its state.
+func openSnapshot(dir string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	s := &storedSnapshot{dir: dir}
+	named, _ := parseSnapshotName(filepath.Base(dir)) // readMeta refuses a wrong name
+	if err := cmp.Or(s.readMeta(named), s.checkState(io.Discard)); err != nil {
+		return nil, nil, err
+	}
+	if s.damage != nil { // not as a Damage, because a newer snapshot may just have replaced this snapshot
+		return nil, nil, errors.New(s.damage.File + ": " + s.damage.Problem)
+	}
+	state, err := os.Open(filepath.Join(dir, stateFile))
+	return &s.meta.SnapshotMeta, state, err
+}
+
 // sealMeta adds a checksum to the metadata that Raft has written. Raft ignores it, also in earlier releases.
 func sealMeta(dir string) error {
 	path := filepath.Join(dir, metaFile)
@@ -129,10 +160,20 @@ func sealMeta(dir string) error {
 
 // checkedSnapshots hides damaged snapshots from Raft, and notes that there are some.
 type checkedSnapshots struct {
-	syncedSnapshots
-	log *checkedLog
+	dir    string
+	logger hclog.Logger
+	log    *checkedLog
 	// changing is held while a snapshot is completed, and older ones are deleted.
 	changing sync.Mutex
+}
+
+// writer returns Raft's store, for writing a snapshot. That store creates a test file, so a full disk has none. It
+// must delete no snapshot, because it would count an operator's copy, and then delete the original.
+func (s *checkedSnapshots) writer() (syncedSnapshots, error) {
+	s.changing.Lock() // the test file has a fixed name
+	defer s.changing.Unlock()
+	files, err := raft.NewFileSnapshotStoreWithLogger(filepath.Dir(s.dir), math.MaxInt, s.logger)
+	return syncedSnapshots{files, s.dir}, err
 }
 
 // List implements raft.SnapshotStore.
@@ -150,9 +191,9 @@ func (s *checkedSnapshots) List() (intact []*raft.SnapshotMeta, err error) {
 	return intact, err
 }
 
-// Open implements raft.SnapshotStore. Raft has just listed the snapshot, and verifies the state itself.
+// Open implements raft.SnapshotStore. Raft has just listed the snapshot.
 func (s *checkedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
-	meta, state, err := s.syncedSnapshots.Open(id)
+	meta, state, err := openSnapshot(filepath.Join(s.dir, id))
 	if err != nil {
 		s.examine()
 	}
@@ -199,7 +240,11 @@ func (s *checkedSnapshots) Create(version raft.SnapshotVersion, index, term uint
 	if err := s.log.checkName(); err != nil {
 		return nil, err
 	}
-	sink, err := s.syncedSnapshots.Create(version, index, term, conf, confIndex, trans)
+	writer, err := s.writer()
+	if err != nil {
+		return nil, err
+	}
+	sink, err := writer.Create(version, index, term, conf, confIndex, trans)
 	if err != nil {
 		return nil, err
 	}
@@ -222,5 +267,9 @@ func (s checkedSink) Close() error {
 	s.store.log.noteSnapshot(s.end)
 	// The snapshot is complete all the same, and the next start tries again.
 	_ = sealMeta(filepath.Join(s.store.dir, s.ID()))
-	return nil
+	found, err := snapshotsByName(s.store.dir)
+	for _, older := range found[min(keptSnapshots, len(found)):] {
+		err = errors.Join(err, os.RemoveAll(older.dir))
+	}
+	return err
 }

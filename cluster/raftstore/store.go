@@ -174,8 +174,8 @@ func openWith(file *checkedLog, found *scan, logger hclog.Logger) (*Store, error
 			return nil, err
 		}
 	}
-	snapshots, err := raft.NewFileSnapshotStoreWithLogger(dir, keptSnapshots, logger)
-	if err != nil {
+	files := &checkedSnapshots{dir: filepath.Join(dir, snapshotsDir), logger: logger, log: file}
+	if _, err := files.writer(); err != nil && !localfile.IsFull(err) {
 		return nil, fmt.Errorf("open the snapshots in %s: %w", dir, err)
 	}
 	// The new file's name must survive a power loss too; raft-boltdb does not
@@ -187,7 +187,6 @@ func openWith(file *checkedLog, found *scan, logger hclog.Logger) (*Store, error
 	if err != nil {
 		return nil, err
 	}
-	files := &checkedSnapshots{syncedSnapshots: syncedSnapshots{snapshots, filepath.Join(dir, snapshotsDir)}, log: file}
 	s, err := newStore(cached, file, files, file.snapshots)
 	if err != nil {
 		return nil, err
@@ -214,7 +213,8 @@ func removePartialSnapshots(dir string) error {
 		return nil
 	}
 	for _, e := range entries {
-		if strings.HasSuffix(e.Name(), ".tmp") {
+		name, partial := strings.CutSuffix(e.Name(), ".tmp")
+		if _, ours := parseSnapshotName(name); ours && partial {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())))
 		}
 	}
@@ -226,7 +226,7 @@ func removePartialSnapshots(dir string) error {
 // takes for damaged. The other name is one that a later start clears away.
 func makeLog(path string) error {
 	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
-		return err
+		return nil // the scan meets any other error too, and knows whether it is damage
 	}
 	temporary := filepath.Join(filepath.Dir(path), ".raft.db.tmp")
 	bolt, _, err := openLog(temporary, 0)

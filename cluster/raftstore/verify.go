@@ -81,7 +81,7 @@ func (s *Store) rescan(pace io.Writer, beforeLog func()) (*scan, error) {
 
 // forgetCached drops the snapshots in dir from the page cache.
 func forgetCached(dir string) {
-	snapshots, _ := listSnapshots(dir) // the scan meets the same error
+	snapshots, _ := snapshotsByName(dir) // the scan meets the same error
 	for _, snapshot := range snapshots {
 		for _, name := range []string{metaFile, stateFile} {
 			if file, err := os.Open(filepath.Join(snapshot.dir, name)); err == nil {

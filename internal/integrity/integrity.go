@@ -11,6 +11,7 @@ import (
 	"os"
 	"syscall"
 
+	"jeton/internal/system/errno"
 	"jeton/internal/system/localfile"
 )
 
@@ -100,7 +101,7 @@ func (d *Damage) Is(problem error) bool { return d.Problem == problem.Error() }
 // IsUnreadable reports whether a read has failed because the data is lost. Other errors, such as a missing
 // permission, say nothing about the data.
 func IsUnreadable(err error) bool {
-	return errors.Is(err, syscall.EIO) || errors.Is(err, syscall.EBADMSG)
+	return errors.Is(err, syscall.EIO) || errors.Is(err, syscall.EBADMSG) || errors.Is(err, errno.EUCLEAN)
 }
 
 // ReadFile is os.ReadFile, but returns a *Damage for a file that is unreadable.

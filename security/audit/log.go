@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"jeton/internal/system/localfile"
 )
 
 // Options are what Open needs.
@@ -81,7 +83,7 @@ func Open(o Options) (*Log, error) {
 		out:  &output{dir: o.Dir, name: o.Name, maxSize: o.MaxSize, maxFiles: o.MaxFiles, open: o.open, checkSpace: o.CheckSpace},
 		stop: make(chan struct{}), giveUp: make(chan struct{}), done: make(chan struct{}),
 	}
-	if err := l.out.tryOpen(); err != nil {
+	if err := l.out.tryOpen(); err != nil && !localfile.IsFull(err) { // the first write opens the file again
 		return nil, fmt.Errorf("open the audit log: %w; set [path.logs] to a directory that this user may write to", err)
 	}
 	if o.CoverageDir != "" {

@@ -75,7 +75,9 @@ func (o *output) reopen() error {
 	if o.regular() && !endsWithLine(o.path(), o.size) {
 		// The process was killed in the middle of a line.
 		n, err := f.Write([]byte("\n"))
-		o.size += int64(n)
+		if o.size += int64(n); err != nil {
+			o.close() // or the next event would continue that line
+		}
 		return err
 	}
 	return nil

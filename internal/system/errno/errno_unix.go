@@ -11,5 +11,6 @@ const (
 	ECONNRESET   = syscall.ECONNRESET
 	EHOSTUNREACH = syscall.EHOSTUNREACH
 	ENETUNREACH  = syscall.ENETUNREACH
+	ENOSPC       = syscall.ENOSPC
 	EPIPE        = syscall.EPIPE
 )

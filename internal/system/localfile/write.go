@@ -8,7 +8,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
+
+	"jeton/internal/system/errno"
 )
 
 var (
@@ -215,3 +218,7 @@ func Overwrite(path string, from io.Reader) error {
 	}
 	return errors.Join(err, f.Sync(), f.Close())
 }
+
+// IsFull reports whether a write has failed on a full disk. It compares texts, because Raft and bbolt do not wrap
+// all errors.
+func IsFull(err error) bool { return err != nil && strings.Contains(err.Error(), errno.ENOSPC.Error()) }

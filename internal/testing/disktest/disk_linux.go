@@ -58,6 +58,12 @@ func Btrfs(t testing.TB) Disk {
 	return mount(t, 256<<20, "loop,max_inline=0,nodiscard", "mkfs.btrfs", "--mixed", "--data=single", "--metadata=single")
 }
 
+// DefaultBtrfs mounts a btrfs with the usual layout, whose data can run out of space before its metadata.
+func DefaultBtrfs(t testing.TB) Disk {
+	t.Helper()
+	return mount(t, 256<<20, "loop", "mkfs.btrfs")
+}
+
 // XFS mounts an XFS of 300 MiB, which is the smallest size.
 func XFS(t testing.TB) Disk {
 	t.Helper()

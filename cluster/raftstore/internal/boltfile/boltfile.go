@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
-	"os"
 )
 
 const (
@@ -19,6 +18,8 @@ const (
 	elementSize  = 16
 	bucketHeader = 16 // root page, sequence
 	metaSummed   = 56 // the bytes of a meta page that its checksum covers
+
+	minPageSize, maxPageSize = 1 << 10, 16 << 20
 
 	branchPage, leafPage, metaPage = 0x01, 0x02, 0x04
 	bucketElement                  = 0x01
@@ -33,7 +34,11 @@ type Meta struct {
 
 	pageSize    int64
 	root, pages uint64
+	otherRoot   uint64 // of the other meta page; 0 if that page is damaged
 }
+
+// Previous returns the tree from before the last transaction, which has its own copy of each page that has changed.
+func (m Meta) Previous() Meta { return Meta{pageSize: m.pageSize, root: m.otherRoot, pages: m.pages} }
 
 // Size returns the bytes of all pages, including the free ones. A file that was cut has fewer.
 func (m Meta) Size() int { return int(m.pages) * int(m.pageSize) }
@@ -42,10 +47,15 @@ func (m Meta) Size() int { return int(m.pages) * int(m.pageSize) }
 // page may be the newer one. Meta then describes the other page, if that is intact.
 func ReadMeta(file io.ReaderAt) (Meta, error) {
 	first, firstErr := readMeta(file, 0, 0)
-	second, secondErr := readMeta(file, 1, cmp.Or(first.pageSize, int64(os.Getpagesize())))
-	if firstErr != nil || second.Transaction > first.Transaction {
-		first = second
+	second, secondErr := readMeta(file, 1, first.pageSize)
+	// Only a meta page has the page size, which is that of the machine that created the file.
+	for size := int64(minPageSize); firstErr != nil && secondErr != nil && size <= maxPageSize; size *= 2 {
+		second, secondErr = readMeta(file, 1, size)
 	}
+	if firstErr != nil || second.Transaction > first.Transaction {
+		first, second = second, first
+	}
+	first.otherRoot = second.root
 	return first, cmp.Or(firstErr, secondErr)
 }
 
