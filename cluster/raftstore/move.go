@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 
 	"jeton/internal/system/localfile"
@@ -16,10 +17,7 @@ import (
 // own, which may be a mount point or a link.
 const damagedPrefix = "damaged-"
 
-var (
-	damagedName     = regexp.MustCompile(`^` + damagedPrefix + `[a-z0-9]+$`)
-	ownSnapshotName = regexp.MustCompile(`^\d+-\d+-\d+(\.tmp)?$`)
-)
+var damagedName = regexp.MustCompile(`^` + damagedPrefix + `[a-z0-9]+$`)
 
 // MoveAside moves the files of a damaged store into a directory that is named after their node's id, and deletes
 // any earlier such directory. It can be repeated after a crash.
@@ -45,7 +43,7 @@ func ownNames(dir string) []string {
 		return append(names, snapshotsDir)
 	}
 	for _, e := range entries {
-		if ownSnapshotName.MatchString(e.Name()) {
+		if _, ours := parseSnapshotName(strings.TrimSuffix(e.Name(), ".tmp")); ours {
 			names = append(names, filepath.Join(snapshotsDir, e.Name()))
 		}
 	}

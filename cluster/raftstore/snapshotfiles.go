@@ -271,5 +271,8 @@ func (s checkedSink) Close() error {
 	for _, older := range found[min(keptSnapshots, len(found)):] {
 		err = errors.Join(err, os.RemoveAll(older.dir))
 	}
-	return err
+	if err != nil { // Raft must still compact its log
+		s.store.logger.Error("cannot delete an old snapshot", "error", err)
+	}
+	return nil
 }

@@ -3,6 +3,7 @@ package raftstore
 import (
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 
 	"jeton/internal/testing/disktest"
@@ -47,5 +48,14 @@ func TestAnUncachedScanFindsRotBelowThePageCache(t *testing.T) {
 			}
 			undo()
 		}
+	})
+}
+
+func TestAnOldSnapshotThatCannotBeDeletedPreventsNoNewSnapshot(t *testing.T) {
+	onBtrfs(t, func(disk disktest.Disk, snapshot string) {
+		s := openDisk(t, disk.Dir)
+		must(t, syscall.Mount(snapshot, snapshot, "", syscall.MS_BIND, "")) // even root cannot delete a mount point
+		takeSnapshot(t, s.Snapshots, 11, 1)
+		takeSnapshot(t, s.Snapshots, 12, 1)
 	})
 }
