@@ -112,7 +112,7 @@ func printSurvivor(p *cli.Program, w io.Writer, s node.Survivor) error {
 	}
 	if s.Damage != "" {
 		fmt.Fprintf(p.Stderr, `
-warning: this disk is damaged. A recovery from it loses every change after index %d.
+warning: a recovery from this disk loses every change after index %d.
 `+afterDamage, s.LastIndex)
 	}
 	fmt.Fprint(p.Stderr, `
