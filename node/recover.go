@@ -186,10 +186,14 @@ func (o RecoverOptions) decide(ctx context.Context, id *identity) (r *recovery, 
 		return nil, nil, fmt.Errorf("interrupted before anything was changed: %w", err)
 	}
 	r.Stopped, r.Outstanding = time.Now().UnixMilli(), tail.outstanding.Milliseconds()
-	if _, err := o.build(id, disk, r); err != nil {
+	undo, err := o.build(id, disk, r)
+	if err != nil {
 		return nil, nil, err
 	}
-	return r, nil, integrity.WriteJSON(id.path(recoveryFile), r)
+	if err = integrity.WriteJSON(id.path(recoveryFile), r); id.lacks(recoveryFile) {
+		err = errors.Join(err, undo())
+	}
+	return r, nil, err
 }
 
 // plan chooses the new cluster's UUID, member and settings.
@@ -232,7 +236,8 @@ func (o RecoverOptions) build(id *identity, disk *survivorDisk, r *recovery) (un
 	if _, err := os.ReadDir(id.path(raftDir)); err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed: mount its volume and check its permissions, or unmount it and move it away if it is lost", err)
 	}
-	if err := cmp.Or(raftstore.CheckMovable(id.path(raftDir)), o.writeStore(id, disk, r), checkRoom(id.path(r.Built)), checkRoom(id.dir)); err != nil {
+	err = cmp.Or(raftstore.CheckMovable(id.path(raftDir)), raftstore.CheckMovable(id.path(savedDir)))
+	if err := cmp.Or(err, o.writeStore(id, disk, r), checkRoom(id.path(r.Built)), checkRoom(id.dir)); err != nil {
 		_ = undo() // the next attempt deletes the rest
 		return nil, fmt.Errorf("%w; nothing was changed: a recovery needs room for one more snapshot, and permission to write to %s and its log's directories", err, id.dir)
 	}

@@ -53,10 +53,12 @@ func ownNames(dir string) []string {
 // CheckMovable returns an error if Move lacks a permission in dir.
 func CheckMovable(dir string) error {
 	for _, name := range append(ownNames(dir), snapshotsDir, ".") {
-		if info, err := os.Stat(filepath.Join(dir, name)); err != nil || !info.IsDir() {
-			continue
+		path := filepath.Join(dir, name)
+		info, err := os.Stat(path)
+		if err == nil && info.IsDir() { // only the owner can set a mode, as Move does
+			err = cmp.Or(localfile.CheckWritable(filepath.Join(path, "probe")), os.Chmod(path, info.Mode()))
 		}
-		if err := localfile.CheckWritable(filepath.Join(dir, name, "probe")); err != nil && lossOf(err) == nil {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

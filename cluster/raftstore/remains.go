@@ -1,7 +1,6 @@
 package raftstore
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -152,10 +151,5 @@ func (s onlySnapshot) List() ([]*raft.SnapshotMeta, error) {
 
 // Open implements raft.SnapshotStore.
 func (s onlySnapshot) Open(string) (*raft.SnapshotMeta, io.ReadCloser, error) {
-	state := bytes.NewBuffer(make([]byte, 0, s.stored.meta.Size))
-	err := s.stored.checkState(state)
-	if s.stored.damage != nil {
-		err = s.stored.damage
-	}
-	return &s.stored.meta.SnapshotMeta, io.NopCloser(state), err
+	return openSnapshot(s.stored.dir)
 }

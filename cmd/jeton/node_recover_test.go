@@ -90,7 +90,7 @@ func TestRecoverSaysWhatADamagedDiskHasLost(t *testing.T) {
 			t.Fatalf("%+v, %v", held, err)
 		}
 		s := held.Survivor
-		warning := []string{"raft.db is damaged", fmt.Sprint("once reached at least index ", s.HadIndex), "Later revocations may be lost", "a newer backup may be better"}
+		warning := []string{"raft.db is damaged", fmt.Sprint("once reached at least index ", s.HadIndex), "Later revocations may be lost", "a newer backup may be better", "must stay stopped"}
 		admin.says(exitOK, command, append(warning, fmt.Sprintf("%d, %d can be trusted", s.LastTerm, s.LastIndex), "Nothing was changed")...)
 		admin.says(exitOK, append(command, "--confirm"), append(warning, fmt.Sprint("has the log up to index ", s.LastIndex))...)
 

@@ -39,8 +39,8 @@ func TestRecoverAsRootActsAsTheOwnerOfTheDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	openTo(t, p.Dir)
-	planted := filepath.Join(data, "raft", "snapshots", "planted")
-	if err := os.Symlink(secret, planted); err != nil {
+	planted := filepath.Join(data, "raft", "end.json")
+	if err := errors.Join(os.RemoveAll(planted), os.Symlink(secret, planted)); err != nil {
 		t.Fatal(err)
 	}
 	if err := filepath.WalkDir(data, func(path string, _ fs.DirEntry, err error) error {
@@ -53,8 +53,21 @@ func TestRecoverAsRootActsAsTheOwnerOfTheDisk(t *testing.T) {
 	if err := os.Remove(planted); err != nil {
 		t.Fatal(err)
 	}
+	snapshots, lostAndFound := filepath.Join(data, "raft", "snapshots"), filepath.Join(data, "raft", "lost+found")
+	if err := errors.Join(os.Chown(snapshots, 0, 0), os.Chmod(snapshots, 0o755), os.Mkdir(lostAndFound, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	if dry := recoverNode(p); dry.code != exitFailed || !strings.Contains(dry.stdout, "last term") || !strings.Contains(dry.stderr, snapshots) {
+		t.Errorf("the dry run, while root owns the snapshots: %+v", dry)
+	}
+	if err := os.Chown(snapshots, account, account); err != nil {
+		t.Fatal(err)
+	}
 	if done := recoverNode(p, "--confirm"); done.code != exitOK {
 		t.Errorf("%+v", done)
+	}
+	if err := os.Remove(lostAndFound); err != nil {
+		t.Error(err)
 	}
 	if err := filepath.WalkDir(data, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
