@@ -48,6 +48,8 @@ const (
 type identity struct {
 	dir string
 	mu  sync.Mutex // held while the file is written
+	// stored is the id that the file had when this process last read or wrote it.
+	stored string
 
 	Format int    `json:"format"`
 	ID     string `json:"id"`
@@ -82,6 +84,7 @@ func readIdentity(dir string) (*identity, error) {
 	if err := id.decode(data); err != nil {
 		return nil, identityError(err)
 	}
+	id.stored = id.ID
 	return id, nil
 }
 
@@ -137,12 +140,18 @@ func (id *identity) setFormat(format int) error {
 }
 
 func (id *identity) save(format int, p phase) error {
+	if err := id.checkOwnDirectoryLocked(); err != nil {
+		return err
+	}
+	id.stored = id.ID
 	return integrity.WriteJSON(id.path(identityFile), &identity{Format: format, ID: id.ID, Phase: p})
 }
 
 // become makes the directory that of a new node, which never bootstraps.
 func (id *identity) become(newID string) error {
+	id.mu.Lock()
 	id.ID = newID
+	id.mu.Unlock()
 	return id.setPhase(phaseJoining)
 }
 

@@ -111,6 +111,9 @@ func (n *Node) joinToken() (peer.JoinToken, error) {
 // saveJoined saves the cluster's answer. The log must exist before the node becomes a
 // member: a member without a log is treated as one that has lost it.
 func (n *Node) saveJoined(joined peer.Joined, peers net.Listener) error {
+	if err := n.id.checkOwnDirectory(); err != nil {
+		return err
+	}
 	if err := n.certs.keep(joined.Certificate); err != nil {
 		return err
 	}

@@ -244,7 +244,7 @@ func (n *Node) start(ctx context.Context) error {
 	if err := n.client.Serve(handler, n.gate, n.certs.forClients, n.log); err != nil {
 		return errors.Join(err, peers.Close())
 	}
-	if err := how.run(ctx, peers); err != nil {
+	if err := n.runStartup(ctx, how, peers); err != nil {
 		return errors.Join(err, peers.Close())
 	}
 	n.dropRescue()

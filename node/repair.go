@@ -96,6 +96,9 @@ func (n *Node) planRepair(found *lostData) (err error) {
 	if n.id.Phase == phaseRemoved {
 		return n.id.errRemoved()
 	}
+	if err := n.id.checkOwnDirectory(); err != nil {
+		return err
+	}
 	r := &repair{Damage: found.Damage, Found: n.clock.Now(), Replaces: n.id.ID, ID: peer.NewID(), Resumable: found.mayPass(), Retired: found.retired}
 	if r.Key, err = peer.NewKey(); err != nil {
 		return err

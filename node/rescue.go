@@ -27,6 +27,9 @@ type rescue struct {
 // keep writes whatever the data directory lacks.
 func (r *rescue) keep(ctx context.Context) error {
 	id := r.certs.id
+	if err := id.checkOwnDirectory(); err != nil {
+		return err
+	}
 	if id.lacks(identityFile) && r.plan.justMoved(r.certs.now()) {
 		r.recorded = false
 		return nil // the whole directory is elsewhere, and new files would be in its way

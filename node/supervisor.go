@@ -72,7 +72,7 @@ func (s *supervisor) start(ctx context.Context) (*Node, error) {
 		case errors.Is(err, errWaitEnded):
 			n.giveWay()
 			err = nil
-		case s.rescue.unsaved() && ctx.Err() == nil:
+		case s.rescue.unsaved() && ctx.Err() == nil && !errors.Is(err, errSuperseded):
 			n.log.Error("this damaged node cannot ask for its repair, and its state is only in memory; trying again", "error", err)
 			n.giveWay()
 			err = pause(ctx, joinRetryMax)

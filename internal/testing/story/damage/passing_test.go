@@ -6,8 +6,10 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"jeton/cluster/peer"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -208,4 +210,47 @@ func TestANodeThatHasResumedStillErasesItselfWhenItIsRemoved(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestANodeThatStartedBeforeItsVolumeWasMountedLeavesTheVolumeAlone(t *testing.T) {
+	t.Parallel()
+	const exits = "now has the files of a different node"
+	for how, run := range map[string]func(s *site, n *nodetest.Node, mount func()) error{
+		"it has created a cluster": func(s *site, n *nodetest.Node, mount func()) error {
+			n.Restart()
+			mount()
+			defer n.Drop()
+			testkit.Eventually(s.t, "the node to exit", func() bool {
+				select {
+				case <-n.Done():
+					return true
+				default:
+					return false
+				}
+			})
+			return n.Err()
+		},
+		"it waits to join": func(s *site, n *nodetest.Node, mount func()) error {
+			time.AfterFunc(3*time.Second, mount)
+			return n.TryStart(peer.JoinToken{CA: "ca", ID: "id", Secret: "secret", Addresses: []string{"127.0.0.1:1"}}.Encode())
+		},
+	} {
+		t.Run(how, func(t *testing.T) {
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				s := newSite(t, 1, withoutSnapshots)
+				s.revoke()
+				n := s.Nodes[0]
+				n.Stop()
+				back := s.moveAway(story.DataDir(n))
+				testkit.WantError(t, run(s, n, func() {
+					synctest.Wait()
+					s.must(os.Rename(story.DataDir(n), filepath.Join(n.Dir, "hidden")))
+					back()
+				}), exits)
+				n.Restart()
+				s.wantRightAnswers()
+			})
+		})
+	}
 }
