@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 
+	"jeton/internal/system/errno"
 	"jeton/internal/system/localfile"
 )
 
@@ -96,7 +96,7 @@ func move(from, to string) error {
 		for _, e := range entries {
 			err = cmp.Or(err, move(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())))
 		}
-	} else if errors.Is(err, syscall.EXDEV) { // the snapshots have their own volume
+	} else if errors.Is(err, errno.EXDEV) { // the snapshots have their own volume
 		err = copyFile(from, to)
 	}
 	if err := cmp.Or(err, localfile.SyncDir(filepath.Dir(to))); err != nil {

@@ -13,4 +13,5 @@ const (
 	ENETUNREACH  = syscall.ENETUNREACH
 	ENOSPC       = syscall.ENOSPC
 	EPIPE        = syscall.EPIPE
+	EXDEV        = syscall.EXDEV
 )

@@ -11,4 +11,5 @@ const (
 	ENETUNREACH  = windows.WSAENETUNREACH
 	ENOSPC       = windows.ERROR_DISK_FULL
 	EPIPE        = windows.WSAESHUTDOWN
+	EXDEV        = windows.ERROR_NOT_SAME_DEVICE
 )

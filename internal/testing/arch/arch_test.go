@@ -318,7 +318,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster/raftstore",
-		ours:    []string{"cluster/raftstore/internal/boltfile", "internal/integrity", "cluster/peer", "internal/system/localfile", "internal/system/logthrottle"},
+		ours:    []string{"cluster/raftstore/internal/boltfile", "internal/integrity", "cluster/peer", "internal/system/errno", "internal/system/localfile", "internal/system/logthrottle"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt", "github.com/hashicorp/go-hclog", "github.com/hashicorp/go-msgpack/v2", "golang.org/x/sys"},
 	},
 	{

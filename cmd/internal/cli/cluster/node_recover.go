@@ -30,7 +30,7 @@ func nodeRecoverCommand(p *cli.Program) *cobra.Command {
 		Use:   "recover",
 		Short: "Make a new cluster from one node's disk after the majority is lost for good",
 		Long: `Make a new cluster from the path.data of one surviving node, after the majority of
-the voters is lost for good. If a node still serves, save a backup first. Then stop all
+the voters is lost for good. Save a backup first, if a node still serves. Then stop all
 nodes.
 
 Without --confirm, the command prints what the disk contains, and checks room and
