@@ -20,6 +20,7 @@ type admission struct {
 	connected   sync.Map             // ids that have asked this node a question, by their certificate
 	replicas    sync.Map             // names whose previous holder, a read replica, is being removed
 	damaged     sync.Map             // id of a member → damageReport
+	unheard     sync.Map             // id of a member → the request for its repair, until that member sends an RPC
 	uncalled    logthrottle.Throttle // for the warning about nodes that cannot be called back
 	unreachable unreachableMembers
 }

@@ -76,6 +76,7 @@ func (c *Cluster) unlessRemoved(handlers map[string]peer.Handler) map[string]pee
 		guarded[name] = func(ctx context.Context, from string, body []byte) (any, error) {
 			c.admission.unreachable.heard(from)
 			c.admission.connected.Store(from, true)
+			c.admission.unheard.Delete(from)
 			if c.gone(from) {
 				return nil, peer.ErrNotMember
 			}

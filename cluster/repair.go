@@ -82,6 +82,10 @@ func (a *admission) stillRuns(ctx context.Context, id string) bool {
 
 func (a *admission) replace(ctx context.Context, r *leaderTerm, req peer.RepairRequest) (peer.Joined, error) {
 	join := peer.JoinRequest{Node: req.Node, CSR: req.CSR, Level: req.Level}
+	// The call back proves that the node still waits, but it may resume right afterwards. The repair would then
+	// record that the node decides nothing by an outage time, so any RPC from the node cancels this attempt.
+	a.unheard.Store(req.Replaces, &req)
+	defer a.unheard.CompareAndDelete(req.Replaces, &req)
 	if err := a.callBack(ctx, req.Node); err != nil {
 		return peer.Joined{}, err
 	}
@@ -94,7 +98,7 @@ func (a *admission) replace(ctx context.Context, r *leaderTerm, req peer.RepairR
 		if a.c.cfg.Registry.Removed(req.Replaces) { // an earlier attempt was recorded, or an operator came first
 			return a.c.cfg.Repairs.Authenticate(req)
 		}
-		if !a.isUnreachable(ctx, req.Replaces) {
+		if !a.isUnreachable(ctx, req.Replaces) || !a.unheard.CompareAndDelete(req.Replaces, &req) {
 			return &peer.NotYet{Reason: "the leader cannot tell yet whether a node with its id still runs"}
 		}
 		err := a.c.cfg.Repairs.Record(ctx, r.term, req)

@@ -1,17 +1,22 @@
 package damage_test
 
 import (
+	"context"
 	"crypto/tls"
 	"log/slog"
 	"net"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/system/machine"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/node"
 	"jeton/node/nodetest"
 )
 
@@ -28,7 +33,7 @@ func (s *site) requestFor(member *nodetest.Node) peer.RepairRequest {
 	s.must(err)
 	csr, err := peer.NewCSR(key, nil)
 	s.must(err)
-	port, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := testkit.Machine(s.t).Listen("127.0.0.1:0")
 	s.must(err)
 	stop, err := peer.AnswerCallBacks(port, key, slog.New(slog.DiscardHandler))
 	s.must(err)
@@ -68,4 +73,45 @@ func TestOnlyAMemberThatHasStoppedCanAskForItsOwnRepair(t *testing.T) {
 	for _, request := range []peer.RepairRequest{unproven, others, reused} {
 		wantRefusal(request, "is not a member of the cluster")
 	}
+}
+
+// slowDials is a network whose connections take a while, once an address is set. That address never answers.
+type slowDials struct {
+	machine.Network
+	silent *atomic.Pointer[string]
+}
+
+func (d slowDials) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	if silent := d.silent.Load(); silent != nil && *silent == address {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	} else if silent != nil {
+		time.Sleep(peer.ConnectTimeout / 2)
+	}
+	return d.Network.DialContext(ctx, network, address)
+}
+
+// A repair records that the old id decides nothing by an outage time, which is untrue of a node that has resumed.
+func TestTheLeaderDropsARepairWhoseNodeItHasHeardFromMeanwhile(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		var silent atomic.Pointer[string]
+		s := newSite(t, 3, func(o *node.Options) {
+			if o.Settings.NodeName == "node0" { // the leader
+				o.Machine.Network = slowDials{o.Machine.Network, &silent}
+			}
+		})
+		member := s.Follower()
+		cluster, err := peer.ParseJoinToken(s.JoinToken())
+		s.must(err)
+		request := s.requestFor(member)
+		s.must(request.Prove(s.certificateOf(member)))
+		silent.Store(new(member.TransportAddress()))
+		member.Stop()
+		member.RestartAtSameAddress()
+
+		_, err = peer.RequestRepair(t.Context(), testkit.Machine(t).DialContext, cluster, request)
+		silent.Store(nil)
+		testkit.WantError(t, err, "whether a node with its id still runs")
+	})
 }
