@@ -65,6 +65,14 @@ func TestFixedSeeds(t *testing.T) {
 		t.Errorf("the runs of the estate show too little: %s", ofEstate)
 	}
 	checkDrawn(t, total.seen)
+	checkLateCommit(t, ofEstate)
+}
+
+// checkLateCommit fails if no run has won the race that commitRepairLate arranges.
+func checkLateCommit(t *testing.T, total *tally) {
+	if !slices.Contains(total.events, lateCommit) {
+		t.Errorf("no run has shown that %s; the runs have only:\n%s", lateCommit, total.eventCounts())
+	}
 }
 
 func inTurn(steps []step, rounds int) (plan []move) {

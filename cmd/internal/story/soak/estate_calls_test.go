@@ -29,6 +29,8 @@ type entrance struct {
 	gaps    []*gap
 	// resumed is closed when the latest pause of the process ends. It is nil before the first pause.
 	resumed chan struct{}
+	// diskAway is set while a node has a passing fault. It need not decide then, but its decisions must be right.
+	diskAway bool
 }
 
 // A gap is a time in which an entrance may miss changes. Only then does a warning excuse it.
@@ -182,7 +184,7 @@ func (e *estate) timeToClose(at *entrance) time.Duration {
 // lackedLeaderSince needs the run's lock.
 func (e *estate) lackedLeaderSince(t time.Time) bool {
 	last := e.elected.Load()
-	return last.at.After(t) || last.winner.stopped || !last.winner.alone.IsZero()
+	return last.at.After(t) || last.winner.stopped || last.winner.diskAway || !last.winner.alone.IsZero()
 }
 
 func (e *estate) locked(f func()) {
@@ -205,7 +207,7 @@ func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outco
 		c.Recovering, at.known = true, nil
 	}
 	// A node needs a leader whenever it has no lease, and a gateway then asks the next node.
-	c.Recovering = c.Recovering || at.host.isNode && at.alone.IsZero() && c.Sent.Before(e.shaken)
+	c.Recovering = c.Recovering || at.diskAway || at.host.isNode && at.alone.IsZero() && c.Sent.Before(e.shaken)
 	if e.calmAt.IsZero() || e.calmAt.After(c.Sent) {
 		c.Troubled = e.troubled
 	}

@@ -19,7 +19,7 @@ import (
 // repairTime is how soon a damaged node must vote again.
 const repairTime = time.Minute
 
-// damage is what a step has done to a node's disk, until the node has overcome it. Only one node has damage at a time.
+// damage is what a step has done to a node's disk, until the node has overcome it. Only one node has lasting damage at a time.
 type damage struct {
 	id string // that the node had
 	// costsData is set if the node may have to rejoin as a new member. After other damage it must keep its id.
@@ -37,7 +37,7 @@ var (
 	obviousHarms = []harm{{"is deleted", (*estate).deleteFile}, {"is replaced", (*estate).replaceFile}, {"is emptied", (*estate).emptyFile}}
 	// These may hit nothing that the node needs, or stay hidden until it reads the file.
 	subtleHarms = []harm{{"has flipped bits", (*estate).flipBits}, {"has a zeroed page", (*estate).zeroPage}, {"is truncated", (*estate).truncateFile}}
-	allHarms    = slices.Concat(obviousHarms, subtleHarms, subtleHarms)
+	allHarms    = slices.Concat(obviousHarms, subtleHarms, subtleHarms, []harm{{"is replaced by a copy", (*estate).replaceByCopy}})
 )
 
 // The files of path.data that a step damages. A damaged identity needs an operator, so it is not among them.
@@ -50,9 +50,11 @@ var (
 func (e *estate) deleteFile(path string) { e.must(os.Remove(path)) }
 func (e *estate) emptyFile(path string)  { e.must(os.Truncate(path, 0)) }
 
-// replaceFile puts a copy of the file in its place, or something else.
-func (e *estate) replaceFile(path string) {
-	testkit.WriteFile(e.t, path+".new", pick(e.run, testkit.ReadFile(e.t, path), "the file of another program\n"))
+func (e *estate) replaceFile(path string)   { e.replaceBy(path, "the file of another program\n") }
+func (e *estate) replaceByCopy(path string) { e.replaceBy(path, testkit.ReadFile(e.t, path)) }
+
+func (e *estate) replaceBy(path, content string) {
+	testkit.WriteFile(e.t, path+".new", content)
 	e.must(os.Rename(path+".new", path))
 }
 
@@ -296,7 +298,7 @@ func (m *member) findsHarmedCache(line string) bool {
 	return harmed
 }
 
-// watchedLog passes the log of a node to checkAlarms, and notes its elections.
+// watchedLog passes the log of a node to checkAlarms, and notes when the node is elected or resumes.
 type watchedLog struct {
 	estate *estate
 	node   *member
@@ -306,6 +308,11 @@ type watchedLog struct {
 func (w watchedLog) Write(line []byte) (int, error) {
 	if strings.Contains(string(line), "this node leads the cluster") {
 		w.estate.elected.Store(&election{w.node, time.Now()})
+	}
+	if strings.Contains(string(line), "resumes under its id") {
+		w.node.resumes.Add(1)
+		w.estate.tell("%s resumes", w.node.name)
+		w.estate.tally.note(nodeResumes)
 	}
 	w.estate.checkAlarms(w.node, string(line))
 	return len(line), nil

@@ -127,6 +127,9 @@ func (e *estate) breakAllNodes() {
 // hangsForAll is the way to break a node in which the connections of nodes and guards hang.
 const hangsForAll = 4
 
+// These ways partition a node only from the other nodes.
+const resetsForNodes, hangsForNodes = 3, 5
+
 func (e *estate) breakIn(m *member, way int) {
 	m.lagging = time.Now()
 	if way < 2 {
@@ -187,7 +190,7 @@ func (e *estate) bringUp(text string, members []*member, start func()) {
 				}
 			}
 			m.host.setCut(cut{})
-			m.stopped, m.lagging, m.interrupted = false, time.Time{}, false
+			m.stopped, m.diskAway, m.lagging, m.interrupted = false, false, time.Time{}, false
 		}
 	}, func() {
 		start()

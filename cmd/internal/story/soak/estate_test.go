@@ -92,6 +92,7 @@ type member struct {
 	damage     atomic.Pointer[damage] // nil while its disk is intact
 	harmed     sync.Map               // the paths of all files that a step has damaged
 	repairedAs string                 // the id that its latest repair has given it
+	resumes    atomic.Int64           // how often it has resumed under its id
 }
 
 var estateSteps = slices.Concat(userSteps, faultSteps, procedureSteps, []step{
@@ -102,6 +103,7 @@ var estateSteps = slices.Concat(userSteps, faultSteps, procedureSteps, []step{
 	{name: "revoke a guard's token", weight: 2, do: withGuard((*estate).revokeGuardsToken), atOnce: true, often: []string{"repair everything", "stop a guard"}},
 	{name: "break something during a command", weight: 6, do: inEstate((*estate).breakDuringCommand)},
 	{name: "sign in at the laptop", weight: 3, do: onHealthyNodes((*estate).signInAtLaptop), often: []string{"offboard a person", "change a mapping", "partition a guard", "break all nodes"}},
+	{name: "lose the response to a repair", weight: 1, do: onHealthyNodes((*estate).loseAdmission)},
 	{name: "restart a caller", weight: 1, do: inEstate((*estate).restartCaller)},
 	{name: "read the status", weight: 2, do: inEstate((*estate).checkStatus)},
 	{name: "verify the nodes", weight: 2, do: inEstate((*estate).verifyNodes)},
@@ -126,7 +128,7 @@ func playEstate(t *testing.T, plan []move, autoTLS bool) *run {
 	e.ctx = ctx
 	defer func() {
 		if t.Failed() { // by a harness, which knows nothing of the run
-			t.Log(strings.Join(e.story, "\n"))
+			t.Log(e.failure, "\n", strings.Join(e.story, "\n"))
 		}
 		stop()
 		for _, h := range e.network.hosts {
@@ -244,9 +246,9 @@ func (e *estate) overcome(after time.Time) bool {
 	return e.shaken.After(after)
 }
 
-// healthy returns the nodes that run and are not partitioned.
+// healthy returns the nodes that run, have their disks, and are not partitioned.
 func (e *estate) healthy() []*member {
-	return slices.DeleteFunc(slices.Clone(e.nodes), func(m *member) bool { return m.stopped || m.host.cut.fromNodes })
+	return slices.DeleteFunc(slices.Clone(e.nodes), func(m *member) bool { return m.stopped || m.diskAway || m.host.cut.fromNodes })
 }
 
 func (e *estate) hasMajority() bool { return len(e.healthy()) >= 2 }

@@ -3,6 +3,7 @@
 package soak_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net"
@@ -24,6 +25,8 @@ type network struct {
 	// countdown is the number of messages until reached is closed.
 	countdown int
 	reached   chan struct{}
+	// calledBack gets the next leader that calls a new member back, unless it is nil.
+	calledBack chan *host
 }
 
 // A cut is what is wrong with a host's connections. The zero cut is nothing.
@@ -73,6 +76,30 @@ func (n *network) countMessage() {
 	n.mu.Unlock()
 	if last {
 		close(reached)
+		time.Sleep(time.Microsecond) // so that a cut comes first
+	}
+}
+
+// nextCallBack returns a channel for the host that next calls a new member back. A leader does that after it has
+// confirmed its majority, and before it appends the member's admission to its log.
+func (n *network) nextCallBack() <-chan *host {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.calledBack = make(chan *host, 1)
+	return n.calledBack
+}
+
+// noteCallBack recognises a call back by its ALPN protocol, which TLS does not encrypt.
+func (h *host) noteCallBack(message []byte) {
+	n := h.network
+	n.mu.Lock()
+	awaited := n.calledBack != nil && bytes.Contains(message, []byte("jeton-callback/1"))
+	if awaited {
+		n.calledBack <- h
+		n.calledBack = nil
+	}
+	n.mu.Unlock()
+	if awaited {
 		time.Sleep(time.Microsecond) // so that a cut comes first
 	}
 }
@@ -171,6 +198,7 @@ func (h *host) relay(to *host, near, far net.Conn) {
 		defer end()
 		for buffer := make([]byte, 8<<10); ; {
 			n, err := from.Read(buffer)
+			h.noteCallBack(buffer[:n])
 			if h.network.countMessage(); !h.await(ctx, to) || err != nil {
 				return
 			}

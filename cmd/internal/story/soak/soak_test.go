@@ -132,10 +132,14 @@ func TestSoak(t *testing.T) {
 		first = uint64(time.Now().UnixMilli())
 	}
 	t.Run("calendar", func(t *testing.T) { soak(t, first, calendarOf) })
-	t.Run("estate", func(t *testing.T) { soak(t, first, estateOf) })
+	t.Run("estate", func(t *testing.T) {
+		if total := soak(t, first, estateOf); total.runs >= 50 && *without == "" { // fewer runs may miss it by chance
+			checkLateCommit(t, total)
+		}
+	})
 }
 
-func soak(t *testing.T, first uint64, runOf func(*testing.T, uint64) *run) {
+func soak(t *testing.T, first uint64, runOf func(*testing.T, uint64) *run) *tally {
 	t.Parallel()
 	began, total := time.Now(), new(tally)
 	var started atomic.Uint64
@@ -148,5 +152,6 @@ func soak(t *testing.T, first uint64, runOf func(*testing.T, uint64) *run) {
 		})
 	}
 	workers.Wait()
-	fmt.Printf("%s from the seed %d: %s\n", t.Name(), first, total)
+	fmt.Printf("%s from the seed %d: %s\n%s", t.Name(), first, total, total.eventCounts())
+	return total
 }

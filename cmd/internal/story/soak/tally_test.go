@@ -5,6 +5,7 @@ package soak_test
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 
 	"jeton/internal/testing/spec"
@@ -17,6 +18,26 @@ type tally struct {
 	verdicts [spec.Either + 1]int
 	// seen has the commands of fsm and of the command line, and the types of credentials.
 	seen map[string]bool
+	// events has a name for each passing fault of the estate, and for each outcome of such a fault.
+	events []string
+}
+
+func (t *tally) note(events ...string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.events = append(t.events, events...)
+}
+
+// eventCounts returns a line for each kind of event.
+func (t *tally) eventCounts() (lines string) {
+	counts := map[string]int{}
+	for _, event := range t.events {
+		counts[event]++
+	}
+	for _, event := range slices.Sorted(maps.Keys(counts)) {
+		lines += fmt.Sprintf("%6d  %s\n", counts[event], event)
+	}
+	return lines
 }
 
 func (t *tally) saw(names ...string) {
@@ -39,6 +60,7 @@ func (r *run) count(v spec.Verdict) {
 // add adds a run that has ended.
 func (t *tally) add(r *run) {
 	t.saw()
+	t.note(r.tally.events...)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.runs++
