@@ -60,7 +60,8 @@ func (s *Service) VerifyNodes(ctx context.Context, who security.Identity) (Verif
 	v := Verification{Verified: len(verdicts) > 0}
 	for _, verdict := range verdicts {
 		n := VerifiedNode{Node: verdict.Node, FileReport: files[verdict.ID], StateCompared: verdict.Absence == "", Differences: verdict.Differences, Absence: verdict.Absence}
-		if n.Damage = cmp.Or(n.Damage, overview.Members[n.ID].Damage); !n.FilesChecked {
+		if !n.FilesChecked {
+			n.Damage = cmp.Or(n.Damage, overview.Members[n.ID].Damage)
 			n.Absence = cmp.Or(n.Absence, n.Failure, "it has not checked its files in time, or has stopped")
 		}
 		v.Verified = v.Verified && n.Absence == "" && n.Damage == "" && n.Differences == nil

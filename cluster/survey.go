@@ -132,6 +132,9 @@ func (s *survey) askOne(id string, body []byte) {
 	}
 	if err == nil {
 		s.c.admission.unreachable.heard(id)
+		if !status.Closing { // a member that had reported damage has resumed
+			s.c.admission.damaged.Delete(id)
+		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
