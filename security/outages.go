@@ -58,6 +58,16 @@ func (s *Service) prepareToLeave(ctx context.Context, body []byte) ([]byte, erro
 	return nil, s.outages.Pause(WithRequest(ctx, nil), r.Pause)
 }
 
+// checkMember implements outage.Config.CheckMember. A node can resume under an id that its repair then retires. A
+// new row would replace the one that the repair has marked as stopped, and make revocations warn for the outage time.
+func (s *Service) checkMember(ctx context.Context) error {
+	state, err := s.Fresh(ctx)
+	if err == nil && state.Removed(s.peers.Self().ID) {
+		return &NotReadyError{Reason: "this node is no longer a member of the cluster; ask another node"}
+	}
+	return err
+}
+
 // strictGuard is the floor of a guard that states none, because its release has no outages.
 const strictGuard = math.MaxUint64
 

@@ -161,7 +161,7 @@ func New(c Config) (*Service, error) {
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory, new(atomic.Uint64), semaphore.NewWeighted(1), newLogSpace(c, s.directory)}
 	s.outages = outage.New(outage.Config{
 		Node: sync.OnceValue(func() string { return c.Peers.Self().ID }), State: c.State, Permit: s.replica.Permit,
-		Propose: s.proposeOutages, Lender: s.lender, Now: c.Now, Reached: c.Bounds.Reached, Logger: s.logger,
+		Propose: s.proposeOutages, CheckMember: s.checkMember, Lender: s.lender, Now: c.Now, Reached: c.Bounds.Reached, Logger: s.logger,
 	})
 	s.fleet = jetonfleet.New(jetonfleet.Config{
 		State: c.State.Current, BudgetOf: s.budgetOf, Ask: s.askAboutFleet, Ready: s.replica.Ready, Propose: s.proposer.outcomeOf, Now: c.Now,

@@ -31,6 +31,8 @@ type Config struct {
 	Logger  *slog.Logger
 	// Interval is how often the node advances its horizon, which is two intervals ahead; default 5 s.
 	Interval time.Duration
+	// CheckMember, if set, must succeed before the node writes its first row.
+	CheckMember func(context.Context) error
 }
 
 // Keeper keeps the rows of one node and its guards up to date.
@@ -194,6 +196,11 @@ func (k *Keeper) command() *fsm.NoteOutages {
 func (k *Keeper) propose(ctx context.Context, c *fsm.NoteOutages) error {
 	ctx, cancel := context.WithTimeout(ctx, k.cfg.Interval)
 	defer cancel()
+	if k.cfg.CheckMember != nil && !k.noted.Load() {
+		if err := k.cfg.CheckMember(ctx); err != nil {
+			return err
+		}
+	}
 	_, err := k.cfg.Propose(ctx, c)
 	if err == nil {
 		k.noted.Store(true)
