@@ -161,7 +161,7 @@ func (a *adapter) do(f func(*cluster.Cluster) error) error {
 
 // withdraw makes a damaged node answer nothing from its state.
 func (a *adapter) withdraw() {
-	a.waiting.Store(new("the data of this node is damaged, and it waits for its repair; nothing was changed; use another node, and see " + integrity.Runbook))
+	a.waiting.Store(new("the data of this node is damaged or disputed, so it serves nothing; nothing was changed; use another node, or look up the cause from this node's log in " + integrity.Runbook))
 	a.cluster.Store(nil)
 }
 

@@ -166,7 +166,7 @@ func (n *Node) lastRepair() *fsm.Repair {
 		return cure // a rejoin ends the run, so it came earlier
 	}
 	if r := n.resumed; r != nil {
-		return &fsm.Repair{At: r.Found.UnixMilli(), Cause: r.Damage.Error() + " (that fault has passed)"}
+		return &fsm.Repair{At: r.Found.UnixMilli(), Cause: r.Damage.Error() + " (that fault has passed" + r.caveat() + ")"}
 	}
 	return rejoin
 }

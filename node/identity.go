@@ -105,13 +105,24 @@ func (id *identity) decode(data []byte) error {
 func (id *identity) make() (*identity, error) {
 	// A log without an identity must not get a new id: its votes were cast under the
 	// old one.
-	for _, name := range []string{raftDir, savedDir} {
-		if _, err := os.Stat(id.path(name)); err == nil {
-			return nil, identityError(integrity.Damaged(id.dir, errors.New("it has a log but no "+identityFile)))
-		}
+	if id.mayHaveLog() {
+		return nil, identityError(integrity.Damaged(id.dir, errors.New("it has a log but no "+identityFile)))
 	}
 	id.Format, id.ID, id.Phase = identityFormat, peer.NewID(), phaseNew
 	return id, nil
+}
+
+// mayHaveLog reports false only for a fresh directory, in which raftDir may be an empty volume.
+func (id *identity) mayHaveLog() bool {
+	if saved, _ := exists(id.path(savedDir)); saved {
+		return true
+	}
+	if there, _ := exists(id.path(raftDir)); !there {
+		return false
+	}
+	entries, err := os.ReadDir(id.path(raftDir))
+	used := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != "lost+found" })
+	return err != nil || used || !id.lacks(certFile) // a member's volume may only be unmounted
 }
 
 // setPhase saves the phase.

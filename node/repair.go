@@ -48,6 +48,14 @@ func (r *repair) justMoved(now time.Time) bool {
 	return errors.Is(r.Damage, integrity.ErrMoved) && now.Sub(r.Found).Abs() < movedPatience
 }
 
+// caveat returns a warning for a node that resumes without knowing how far its log had reached, or "".
+func (r *repair) caveat() string {
+	if r.Promises.LastIndex > 0 {
+		return ""
+	}
+	return ", but the node cannot tell whether these files are its latest: with an older copy, revoked credentials may work again"
+}
+
 // readRepair returns nil if the node is not being repaired.
 func readRepair(id *identity) (*repair, error) {
 	r, err := integrity.ReadJSON[repair](id.path(repairFile))

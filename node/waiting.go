@@ -152,7 +152,7 @@ func (w *waiter) whyNoRepair() string {
 	dir := w.n.id.path(raftDir)
 	switch damage := w.plan.Damage; {
 	case errors.Is(damage, integrity.ErrRollback):
-		return "its log may be the only right one: recover from this node, or remove it"
+		return "its log may be the only right one: recover from this node, or repeat the lost revocations before you replace it"
 	case looksUnmounted(dir) && !errors.Is(damage, integrity.ErrDeleted):
 		return volumeMayReturn(dir)
 	case w.plan.justMoved(w.n.clock.Now()):
@@ -212,7 +212,7 @@ func (w *waiter) recheck(ctx context.Context) bool {
 	if w.files != nil {
 		return false
 	}
-	w.n.log.Warn("the fault has passed: this node's files are intact and complete, and it resumes under its id", "fault", w.plan.Damage)
+	w.n.log.Warn("the fault has passed: this node's files are intact, and it resumes under its id"+w.plan.caveat(), "fault", w.plan.Damage)
 	w.n.supervisor.resumed, w.plan = w.plan, nil
 	return true
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/internal/integrity"
 	"jeton/internal/person"
 )
 
@@ -79,7 +80,9 @@ func (a *assessment) checkState(n Node, sentences []string) []string {
 		sentences = slices.Delete(sentences, i, i+1)
 	}
 	f.Remedy = cmp.Or(f.Remedy, "read the reason in its log")
-	if n.State == "silent" && !a.Cluster.Leaderless() {
+	if strings.Contains(f.Cause, integrity.ErrRollback.Error()) { // a removal would only hide the warning
+		f.Title = n.Name + " reports a rollback"
+	} else if n.State == "silent" && !a.Cluster.Leaderless() {
 		f.Dismissal = "if it will not come back, remove it with: " + a.Command("jeton node remove", "", n.Name)
 	}
 	a.add(f)

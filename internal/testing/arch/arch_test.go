@@ -50,7 +50,7 @@ var rules = []rule{
 		ours:    []string{"cmd/internal/cli"},
 		foreign: []string{"golang.org/x/sys"},
 	},
-	commands("cluster", "cmd/internal/cli/fleet", "node", "node/settings"),
+	commands("cluster", "cmd/internal/cli/fleet", "internal/integrity", "node", "node/settings"),
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
 	commands("fleet", "internal/text/wildcard"),
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/text/wildcard"),
@@ -142,7 +142,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/finding",
-		ours: []string{"internal/fleet", "internal/person", "internal/remedy", "internal/rolemapping", "internal/servicelint", "internal/text/bytesize", "security/service", "security/trust"},
+		ours: []string{"internal/fleet", "internal/integrity", "internal/person", "internal/remedy", "internal/rolemapping", "internal/servicelint", "internal/text/bytesize", "security/service", "security/trust"},
 	},
 	{
 		pkg:  "internal/fleet",

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
+	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
 	"jeton/node"
 	"jeton/node/settings"
@@ -110,6 +111,10 @@ func printSurvivor(p *cli.Program, w io.Writer, s node.Survivor) error {
 	if err := t.Write(w); err != nil {
 		return err
 	}
+	if s.Damage == integrity.ErrRollback.Error() {
+		fmt.Fprint(p.Stderr, afterRollback)
+		return nil
+	}
 	if s.Damage != "" {
 		fmt.Fprintf(p.Stderr, `
 warning: a recovery from this disk loses every change after index %d.
@@ -118,13 +123,20 @@ warning: a recovery from this disk loses every change after index %d.
 	fmt.Fprint(p.Stderr, `
 Nothing was changed. Only if the majority of the voters is lost for good:
   1. Run this on every surviving node. Choose the one with the highest last term, then
-     the highest last index.
+     the highest last index. If a node reports a rollback, choose that node instead.
   2. On that node only, run it with --confirm, then start the node.
   3. The other nodes must stay stopped until you have emptied their path.data. Keep a
      copy of it, and then let them join again.
 `)
 	return nil
 }
+
+const afterRollback = `
+Nothing was changed. Only this disk has the changes from before the rollback, although
+the other nodes show a higher term. To keep those changes, run this with --confirm here,
+and then repeat the changes since the rollback, revocations first. The other nodes must
+stay stopped until you have emptied their path.data. See ` + damageRunbook + `.
+`
 
 const afterDamage = `Later revocations may be lost, so revoked tokens may be valid again. An intact node's
 disk or a newer backup may be better: see ` + damageRunbook + `.

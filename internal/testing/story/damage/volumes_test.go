@@ -100,3 +100,29 @@ func TestANodeThatHasLostTheListOfMembersAsksForSeedHosts(t *testing.T) {
 		s.awaitRepair(n, id)
 	})
 }
+
+func TestANewNodeStartsWithAnEmptyVolumeAtRaft(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 1, withoutSnapshots)
+		n := s.Prepare("new")
+		s.must(os.MkdirAll(filepath.Join(story.DataDir(n), "raft", "lost+found"), 0o700))
+		s.must(n.TryStart(s.JoinToken()))
+		n.Stop()
+	})
+}
+
+func TestANodeThatCannotTellHowFarItsLogReachedWarnsWhenItResumes(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := withSeedHosts(t)
+		s.withoutRepairs()
+		n := s.Follower()
+		n.Stop()
+		back := s.moveAway(filepath.Dir(story.LogFile(n)))
+		starting := s.begin(n)
+		back()
+		starting.Wait()
+		s.awaitText(s.Leader(), story.Members, "with an older copy, revoked credentials may work again")
+	})
+}
