@@ -10,6 +10,8 @@ LINTBASE  ?= dda1b1e
 LOADBASE  ?= 63ae083e
 # The last release without checksums, and whose guards do not limit their checks. `make load` needs both.
 LOADOLD   ?= 66b49c23
+# The last release without self-repair. No fault of `make mishaps` may end worse than with it.
+MISHAPSBASE ?= 66b49c23
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64 freebsd/amd64
 TIMEOUT   ?= 15m
 # For the targets that run under `nice`.
@@ -57,7 +59,7 @@ export SLOW_TESTS = 1
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods ageing load figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods ageing mishaps load figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -240,6 +242,10 @@ floods: ## what strangers can do to a node, TIME=5s each: memory, and how long i
 # The volumes take up to 6 GiB of memory.
 ageing: ## three nodes on the chart's volumes: a week of traffic, a flood of edits, full disks, a million tokens
 	cd test && $(GO) test ./ageing -v -count 1 -parallel 1 -timeout 6h -run '$(STORY)' -ageing.percent=$(PERCENT)
+
+# STORY=Unmounted or STORY=Overlayfs-stopped-all picks rows. It needs root and mkfs.btrfs.
+mishaps: ## passing and lasting faults of path.data, on one node and on all, compared with the release MISHAPSBASE
+	cd test && $(GO) test ./mishaps -vet=off -v -count 1 -timeout 30m -run 'Mishaps/($(STORY))' -mishaps.baseline=$(MISHAPSBASE)
 
 # ETCD=v3.7.3 measures that release of etcd too. LOAD='-only state -tokens 1000000' and other
 # arguments: bin/load -help.
