@@ -113,9 +113,7 @@ func (n *Node) abandon(found *lostData) error {
 	}
 	n.recallGuards()
 	err := n.planRepair(found) // only now, because the disk may hang
-	if err == nil {
-		n.keepRescue()
-	}
+	n.supervisor.rescue.try(n.supervisor.rescue.persist)
 	n.giveWay()
 	return err
 }

@@ -327,6 +327,11 @@ func (o RecoverOptions) finish(id *identity, r *recovery) error {
 	if err := id.setPhase(phaseMember); err != nil {
 		return err
 	}
+	if r.Loss != nil && r.Loss.LastIndex < r.Loss.HadIndex && !id.lacks(savedDir) { // it may be newer, but unreadable for now
+		if err := os.Rename(id.path(savedDir), id.path(keptPrefix+r.Member.ID)); err != nil {
+			return err
+		}
+	}
 	for _, name := range []string{repairFile, resumedFile, savedDir, salvagedDir, r.Built} {
 		if err := os.RemoveAll(id.path(name)); err != nil {
 			return err

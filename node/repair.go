@@ -35,6 +35,8 @@ type repair struct {
 	Resumable bool               `json:"resumable,omitempty"`
 	Promises  integrity.Promises `json:"promises,omitzero"`
 	Backoff   time.Duration      `json:"backoff,omitempty"` // the pause before the next check of the files
+	// Displaced: the whole data directory was moved or unmounted, so a repair would land on the wrong disk.
+	Displaced bool `json:"displaced,omitempty"`
 	// Retired: the old id is no member. That is a removal, unless the cluster has admitted the new id.
 	Retired bool `json:"retired,omitempty"`
 	// Copy: the cluster has refused this directory for good, because the original still ran.
@@ -121,10 +123,9 @@ func (n *Node) planRepair(found *lostData) (err error) {
 		r.Promises = raftstore.RecordedPromises(n.id.path(raftDir))
 	} else if r.Resumable {
 		r.Promises = n.cluster.Promises()
-		if n.state.Current().Index() > 0 {
-			rescue.lost, rescue.saved = n.cluster, false
-		}
+		rescue.holdState(n.cluster, n.state.Index())
 	}
+	r.Displaced = errors.Is(r.Damage, integrity.ErrMoved) && n.id.lacks(identityFile)
 	if n.resumed != nil {
 		r.follow(n.resumed)
 	}
@@ -145,7 +146,7 @@ func (r *repair) follow(resumed *repair) {
 }
 
 func (r *repair) errRefused(reason string) error {
-	return errNeedsOperator(r.Damage, "the cluster refuses it ("+reason+")")
+	return errNeedsOperator(r.Damage, "the cluster refuses it ("+reason+"); it keeps its files, which contain keys")
 }
 
 func (r *repair) errAlone() error { return errNeedsOperator(r.Damage, r.whyAlone()) }

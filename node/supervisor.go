@@ -74,9 +74,9 @@ func (s *supervisor) start(ctx context.Context) (*Node, error) {
 			err = nil
 		case s.rescue.unsaved() && ctx.Err() == nil && !errors.Is(err, errSuperseded):
 			n.log.Error("this damaged node cannot ask for its repair, and its state is only in memory; trying again", "error", err)
-			n.giveWay()
 			err = pause(ctx, joinRetryMax)
-			s.current.Load().keepRescue()
+			n.giveWay()
+			s.rescue.try(s.rescue.persist)
 		case localfile.IsFull(err) && n.id != nil && n.id.Phase == phaseMember && n.cluster == nil:
 			n.log.Error("this node starts once its disk has room; see docs/operate/disk.md", "error", err)
 			err = pause(ctx, fullDiskRetry) // the run answers /livez meanwhile
@@ -113,6 +113,7 @@ func (s *supervisor) watch(ctx context.Context) {
 				continue
 			}
 		}
+		s.rescue.try(s.rescue.persistNow)
 		s.err = err
 		close(s.done)
 		return

@@ -26,20 +26,20 @@ var errWaitEnded = errors.New("this node no longer waits")
 // passed, because a fault that hits every node leaves nobody to ask. It changes nothing at raftDir.
 type waiter struct {
 	*rescue
-	n       *Node
-	members peer.JoinToken
-	request peer.RepairRequest
-	unlock  func() // nil while the data directory is not locked
-	files   error  // why the latest recheck has failed
+	n          *Node
+	members    peer.JoinToken
+	request    peer.RepairRequest
+	unlock     func() // nil while the data directory is not locked
+	recheckErr error  // why the latest recheck has failed
 
-	unkept, unrepaired logthrottle.Throttle
+	unwritten, unrepaired logthrottle.Throttle
 }
 
 // wait is the startup of a damaged node whose repair the cluster has not admitted.
 func (n *Node) wait(ctx context.Context, peers net.Listener) (err error) {
 	w := &waiter{rescue: &n.supervisor.rescue, n: n}
-	starts := w.plan == nil // this process has not found the damage itself
-	if starts {
+	fromDisk := w.plan == nil // this process has not found the damage itself
+	if fromDisk {
 		if err := n.loadIdentity(); err != nil {
 			return err
 		}
@@ -49,13 +49,15 @@ func (n *Node) wait(ctx context.Context, peers net.Listener) (err error) {
 		}
 	}
 	defer w.release()
-	if w.keepFiles(ctx); (starts || w.plan.Backoff == 0) && w.recheck(ctx) {
+	w.persistAndLock(ctx)
+	if (fromDisk || w.plan.Backoff == 0) && w.recheck(ctx) {
 		return errWaitEnded
 	}
 	if w.members, w.request, err = n.repairRequest(); err != nil {
 		return err
 	}
-	if starts && len(w.members.Addresses) == 0 {
+	if fromDisk && len(w.members.Addresses) == 0 {
+		w.logWaiting(errors.New(w.plan.whyAlone()))
 		return w.plan.errAlone()
 	}
 	stop, err := peer.AnswerCallBacks(peers, w.plan.Key, n.log)
@@ -88,15 +90,20 @@ func (w *waiter) run(ctx context.Context) error {
 	answers, retry := make(chan repairAnswer, 1), joinRetryMin
 	ask, recheck := time.After(0), time.After(w.plan.Backoff)
 	reason := errors.New("no member has answered")
+	held := false // whether the latest request was only a report
 	for {
 		select {
 		case <-recheck:
-			if w.keepFiles(ctx); w.recheck(ctx) {
+			if w.recheck(ctx) {
 				return errWaitEnded
 			}
 			recheck = time.After(w.plan.Backoff)
 		case <-ask:
+			if held && w.whyNoRepair() == "" && w.recheck(ctx) { // the files may have just come back
+				return errWaitEnded
+			}
 			why := w.whyNoRepair()
+			held = why != ""
 			asking.Go(func() { answers <- w.ask(ctx, why) })
 		case answer := <-answers:
 			if err := w.conclude(answer); err != nil {
@@ -108,7 +115,6 @@ func (w *waiter) run(ctx context.Context) error {
 			}
 			ask, retry = time.After(retry), min(2*retry, joinRetryMax)
 		case <-ctx.Done():
-			w.n.keepRescue()
 			return fmt.Errorf("%w; this node has not been repaired yet (%w); see %s", w.plan.Damage, reason, integrity.Runbook)
 		}
 	}
@@ -127,20 +133,20 @@ func (w *waiter) logWaiting(reason error) {
 		return
 	}
 	log := w.n.log.With("reason", reason)
-	if w.files != nil {
-		log = log.With("files", w.files)
+	if w.recheckErr != nil {
+		log = log.With("files", w.recheckErr)
 	}
 	log.Warn("this damaged node has not been repaired, and keeps its files as they are; see " + integrity.Runbook)
 }
 
-// keepFiles writes what the data directory lacks, and locks the directory against a recovery.
-func (w *waiter) keepFiles(ctx context.Context) {
+// persistAndLock writes what the data directory lacks, and locks the directory against a recovery.
+func (w *waiter) persistAndLock(ctx context.Context) {
 	if w.n.id.lacks(repairFile) { // the locked directory may have been replaced
 		w.release()
 		w.unlock = nil
 	}
-	if err := w.keep(ctx); err != nil && w.unkept.Due(logthrottle.Own) {
-		w.n.log.Error(cannotKeep, "error", err)
+	if err := w.persist(ctx); err != nil && w.unwritten.Due(logthrottle.Own) {
+		w.n.log.Error(cannotPersist, "error", err)
 	}
 	if w.unlock == nil {
 		w.unlock, _ = lockDamaged(w.n.id) // the next call tries again
@@ -155,6 +161,8 @@ func (w *waiter) whyNoRepair() string {
 		return "its log may be the only right one: recover from this node, or repeat the lost revocations before you replace it"
 	case looksUnmounted(dir) && !errors.Is(damage, integrity.ErrDeleted):
 		return volumeMayReturn(dir)
+	case w.plan.Displaced && w.n.id.lacks(raftDir):
+		return "the volume may come back: mount it at " + w.n.id.dir + ", or replace the node if it is lost"
 	case w.plan.justMoved(w.n.clock.Now()):
 		return "its log may come back within " + movedPatience.String()
 	case len(w.members.Addresses) == 0:
@@ -202,14 +210,15 @@ func (w *waiter) conclude(answer repairAnswer) error {
 
 // recheck reports whether the fault has passed. The next run then continues under the node's old id.
 func (w *waiter) recheck(ctx context.Context) bool {
+	w.persistAndLock(ctx)
 	w.plan.Backoff = min(max(2*w.plan.Backoff, recheckMin), recheckMax)
 	if !w.plan.Resumable {
 		return false
 	}
-	if w.files = w.checkFiles(ctx); w.files == nil {
-		w.files = w.setPlanAside()
+	if w.recheckErr = w.checkFiles(ctx); w.recheckErr == nil {
+		w.recheckErr = w.setPlanAside()
 	}
-	if w.files != nil {
+	if w.recheckErr != nil {
 		return false
 	}
 	w.n.log.Warn("the fault has passed: this node's files are intact, and it resumes under its id"+w.plan.caveat(), "fault", w.plan.Damage)

@@ -72,7 +72,13 @@ func Move(from, to string) error {
 		return err
 	}
 	for _, name := range ownNames(from) {
-		if err := move(filepath.Join(from, name), filepath.Join(to, name)); err != nil {
+		path := filepath.Join(from, name)
+		err := move(path, filepath.Join(to, name))
+		// An old snapshot on its own volume may be unreadable, or too large to copy. Another name is enough.
+		if aside := filepath.Dir(to) == filepath.Clean(from); err != nil && aside && filepath.Dir(name) == snapshotsDir {
+			err = cmp.Or(os.Rename(path, path+"."+filepath.Base(to)), localfile.SyncDir(filepath.Dir(path)))
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -97,7 +103,9 @@ func move(from, to string) error {
 			err = cmp.Or(err, move(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())))
 		}
 	} else if errors.Is(err, errno.EXDEV) { // the snapshots have their own volume
-		err = copyFile(from, to)
+		if err = copyFile(from, to); err != nil {
+			_ = os.Remove(to) // a part of a copy must not fill the disk
+		}
 	}
 	if err := cmp.Or(err, localfile.SyncDir(filepath.Dir(to))); err != nil {
 		return err

@@ -96,6 +96,7 @@ var (
 )
 
 // Is reports whether the damage has that problem, for errors.Is. It compares texts, because a Damage is stored.
+// So the texts of ErrDeleted, ErrMoved and ErrRollback must not change.
 func (d *Damage) Is(problem error) bool { return d.Problem == problem.Error() }
 
 // IsUnreadable reports whether a read has failed because the data is lost. Other errors, such as a missing

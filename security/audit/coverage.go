@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"jeton/internal/integrity"
-	"jeton/internal/system/localfile"
 )
 
 // Gap says that a log may lack events from before a time.
@@ -87,7 +86,7 @@ func (l *Log) resumeCoverage() {
 // setCoverage only logs a failure, because a full disk must not stop the node.
 func (l *Log) setCoverage(c coverage) {
 	l.coverage.Store(&c)
-	err := localfile.MkdirPrivate(l.o.CoverageDir)
+	err := remakeDir(l.o.CoverageDir)
 	if err == nil {
 		err = integrity.WriteJSON(l.coveragePath(), c)
 	}

@@ -87,6 +87,7 @@ func Open(o Options) (*Log, error) {
 		return nil, fmt.Errorf("open the audit log: %w; set [path.logs] to a directory that this user may write to", err)
 	}
 	if o.CoverageDir != "" {
+		_ = localfile.MkdirPrivate(o.CoverageDir) // setCoverage reports a failure
 		l.resumeCoverage()
 	}
 	go l.run()

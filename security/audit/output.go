@@ -44,7 +44,7 @@ func (o *output) path() string { return filepath.Join(o.dir, o.name+".json") }
 
 // openFile opens or creates a file that only its owner can read.
 func openFile(path string) (file, fs.FileInfo, error) {
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+	if err := remakeDir(filepath.Dir(path)); err != nil {
 		return nil, nil, err
 	}
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
@@ -58,8 +58,20 @@ func openFile(path string) (file, fs.FileInfo, error) {
 	return f, info, nil
 }
 
+// remakeDir creates a directory that was deleted, but not its parent. The parent may be a data directory that was
+// moved, and a new one would be in the way of its return.
+func remakeDir(dir string) error {
+	if _, err := os.Stat(filepath.Dir(dir)); err != nil {
+		return err
+	}
+	return os.MkdirAll(dir, 0o700)
+}
+
 // tryOpen opens the file, unless it is a pipe, which could block.
 func (o *output) tryOpen() error {
+	if err := os.MkdirAll(filepath.Dir(o.path()), 0o700); err != nil {
+		return err
+	}
 	if info, err := os.Stat(o.path()); err == nil && !info.Mode().IsRegular() {
 		return nil
 	}

@@ -145,3 +145,18 @@ func TestARecoveryWithoutRoomChangesNothing(t *testing.T) {
 		})
 	})
 }
+
+func TestARecoveryFinishesAlthoughItCannotCopyASnapshotFromItsOwnVolume(t *testing.T) {
+	t.Parallel()
+	disktest.InNamespace(t, func(t *testing.T) {
+		testkit.Virtual(t, func(t *testing.T) {
+			s, n := stoppedSurvivor(t)
+			s.makeMountPoint(inData(n, "raft/snapshots"))
+			unreadable := inData(n, "raft/snapshots/1-1-946684800000")
+			s.must(errors.Join(os.Mkdir(unreadable, 0o700), os.Symlink("nowhere", unreadable+"/state.bin")))
+			s.recoverFrom(n)
+			s.wantRightAnswers()
+			n.Stop() // before its volume is unmounted
+		})
+	})
+}

@@ -59,10 +59,12 @@ func TestRunningNodesResumeOnceTheirFaultHasPassed(t *testing.T) {
 					s := newSite(t, size.nodes, withoutSnapshots)
 					s.revoke()
 					s.awaitAgreement()
+					synctest.Wait()
 					ids := s.ids()
 					var passes []func()
 					for _, n := range s.Nodes[:size.struck] {
 						passes = append(passes, strike(s, n))
+						_, _ = n.Try(http.MethodGet, story.WhoAmI, "", s.revoked) // for the audit log
 					}
 					s.awaitCount(waits, size.struck)
 					time.Sleep(6 * time.Second)
@@ -77,9 +79,10 @@ func TestRunningNodesResumeOnceTheirFaultHasPassed(t *testing.T) {
 					if s.ids() != ids {
 						t.Error("a node was replaced")
 					}
-					if _, err := os.Stat(filepath.Join(story.DataDir(s.Nodes[0]), "raft.saved")); err == nil {
-						t.Error("the saved state is still there")
-					}
+					testkit.Eventually(t, "the saved state to be deleted", func() bool {
+						_, err := os.Stat(inData(s.Nodes[0], "raft.saved"))
+						return err != nil
+					})
 				})
 			})
 		}
@@ -253,4 +256,25 @@ func TestANodeThatStartedBeforeItsVolumeWasMountedLeavesTheVolumeAlone(t *testin
 			})
 		})
 	}
+}
+
+func TestANodeIsNotRepairedBelowTheMountPointOfItsDataDirectory(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		s.revoke()
+		n := s.Follower()
+		back := s.moveAway(story.DataDir(n))
+		s.awaitSavedState(n)
+		time.Sleep(time.Minute)
+		s.awaitText(s.Leader(), story.ClusterHealth, "yellow", "the volume may come back")
+
+		synctest.Wait()
+		s.must(os.Rename(story.DataDir(n), filepath.Join(n.Dir, "hidden")))
+		back()
+		s.awaitLog(resumes)
+		s.WaitReady()
+		s.wantRightAnswers()
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
@@ -126,5 +127,60 @@ func TestRunningNodesWriteTheirDeletedIdentitiesBack(t *testing.T) {
 		}
 		s.WaitReady()
 		s.wantRightAnswers()
+	})
+}
+
+func TestANodeThatStopsWhileItsDirectoryIsAwaySavesItsState(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 1, withoutSnapshots)
+		s.revoke()
+		n := s.Nodes[0]
+		s.moveAway(story.DataDir(n))
+		s.awaitLog(waits)
+		n.Stop()
+		s.recoverFrom(n)
+		s.wantRightAnswers()
+	})
+}
+
+func TestANodeThatResumesKeepsItsSavedStateUntilItHasCaughtUp(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 2, withoutSnapshots)
+		s.revoke()
+		n := s.Leader()
+		s.Follower().Drop()
+		back := s.moveAway(story.LogFile(n))
+		s.awaitLog(waits)
+		back()
+		s.awaitLog(resumes)
+		time.Sleep(10 * time.Second) // without a leader, the node applies nothing
+
+		s.wipe(n)
+		s.awaitCount(waits, 2)
+		n.Drop()
+		s.recoverFrom(n)
+		s.wantRightAnswers()
+	})
+}
+
+func TestARecoveryKeepsASavedStateThatItCannotRead(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 1, withoutSnapshots)
+		n := s.Nodes[0]
+		s.revoke()
+		s.flipRevocation(n)
+		back := s.moveAway(story.LogFile(n))
+		n.Stop()
+		back()
+		saved, _ := filepath.Glob(inData(n, "raft.saved/snapshots/*/state.bin"))
+		story.FlipIn(t, saved[0], keptName)
+
+		s.recoverFrom(n)
+		if kept, _ := filepath.Glob(inData(n, "raft.before-recovery-*/snapshots/*/state.bin")); kept == nil {
+			t.Error("the only newer state was deleted")
+		}
 	})
 }
