@@ -128,7 +128,11 @@ func (e *estate) passFault(f passingFault, victims []*member, when string, lasts
 		e.superviseStarts(&starts, victims, lasts+3*repairTime)
 	}
 	if !f.instant {
-		e.mayRevoke()
+		if when == whileStopped {
+			e.mayRevoke()
+		} else { // as after a crash, a node that waits has not recorded its stop, so a revocation warns
+			e.movingGuards(e.mayRevoke)
+		}
 		e.pass(lasts)
 	}
 	for _, m := range victims {
