@@ -60,8 +60,9 @@ var faults = []fault{
 	// Passing faults.
 	{name: "RaftUnmounted", disk: volumeAt("data/raft"), strike: sh("umount -l data/raft"), undo: sh("mount --bind volume data/raft"),
 		running: alwaysHeals, stopped: alwaysHeals},
+	// A node that starts on an empty path.data is a new node. With a leader, it replaces its old id before the volume returns.
 	{name: "DataUnmounted", disk: volumeAt("data"), strike: sh("umount -l data"), undo: sh("mount --bind volume data"),
-		running: alwaysHeals, stopped: alwaysHeals},
+		running: alwaysHeals, stopped: wants{runbook, heals, heals}},
 	{name: "DataMoved", strike: sh("mv data moved"), undo: sh("mv -T moved data"), running: alwaysHeals},
 	{name: "LogCopiedLate", strike: sh("mv data/raft/raft.db ."), undo: sh("cp -a raft.db data/raft"), stopped: alwaysHeals},
 	{name: "LogUnreadable", disk: btrfs, strike: failReads(raftLog), undo: cureReads, running: alwaysHeals, stopped: alwaysHeals},
