@@ -298,6 +298,16 @@ func (m *member) findsHarmedCache(line string) bool {
 	return harmed
 }
 
+var failedSession = regexp.MustCompile(`/_lease user=(\S+) .*status=500`)
+
+// noteEarlierSession allows for the row that a damaged node leaves if it gives up while it opens a guard's session.
+// The guard never learns of that session, so revocations warn about it; see docs/internals/outage-protocol.md.
+func (e *estate) noteEarlierSession(m *member, line string) {
+	if match := failedSession.FindStringSubmatch(line); match != nil && m.damage.Load() != nil {
+		e.locked(func() { e.lose(new(entrance), match[1]) })
+	}
+}
+
 // watchedLog passes the log of a node to checkAlarms, and notes when the node is elected or resumes.
 type watchedLog struct {
 	estate *estate
@@ -314,6 +324,7 @@ func (w watchedLog) Write(line []byte) (int, error) {
 		w.estate.tell("%s resumes", w.node.name)
 		w.estate.tally.note(nodeResumes)
 	}
+	w.estate.noteEarlierSession(w.node, string(line))
 	w.estate.checkAlarms(w.node, string(line))
 	return len(line), nil
 }
