@@ -20,9 +20,9 @@ import (
 // These follow jeton.service.
 const (
 	account                  = "65534"
-	restartSec               = 2 * time.Second
+	restartDelay             = 2 * time.Second
 	restartPreventExitStatus = 64
-	timeoutStopSec           = 30 * time.Second
+	stopTimeout              = 30 * time.Second
 )
 
 // node is a service that does not run as root. Its path.data is the directory data in Dir.
@@ -76,7 +76,7 @@ func (n *node) supervise() {
 	case !n.enabled || !n.HasEnded():
 	case n.Cmd.ProcessState.Success() || n.Cmd.ProcessState.ExitCode() == restartPreventExitStatus:
 	case n.restartAt.IsZero():
-		n.restartAt = time.Now().Add(restartSec)
+		n.restartAt = time.Now().Add(restartDelay)
 	case time.Now().After(n.restartAt):
 		n.restarts++
 		n.start()
@@ -97,7 +97,7 @@ func stop(nodes ...*node) {
 	for _, n := range nodes {
 		select {
 		case <-n.Gone:
-		case <-time.After(timeoutStopSec):
+		case <-time.After(stopTimeout):
 			n.Kill()
 		}
 	}
