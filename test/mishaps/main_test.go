@@ -22,8 +22,8 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	testkit.Parallel = 32                      // the rows mostly wait
-	programtest.HTTP.Timeout = 5 * time.Second // no node is restarted while a request waits
+	testkit.Parallel = 32                       // the rows mostly wait
+	programtest.HTTP.Timeout = 10 * time.Second // a revocation may wait for a lease, but no node is restarted meanwhile
 	testkit.Main(m)
 }
 
