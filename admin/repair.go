@@ -7,6 +7,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/internal/integrity"
 )
 
 // repairsApart is how long a repaired node must stay intact. A disk that fails again sooner needs replacing.
@@ -39,7 +40,7 @@ func (s *Service) RecordRepair(ctx context.Context, term uint64, req peer.Repair
 	if !clustersettings.AutopilotOf(state).Repair {
 		return &peer.NotYet{Reason: "autopilot.repair is false, so set it to true, or replace the node"}
 	}
-	if last, ok := state.Repair(req.Replaces); ok && min(req.Found.UnixMilli(), s.now().UnixMilli())-last.At < repairsApart.Milliseconds() {
+	if last, ok := state.Repair(req.Replaces); ok && s.followsTooSoon(req, last) {
 		return &peer.NotYet{Reason: "it was already repaired less than a day earlier, so replace its disk and then the node"}
 	}
 	c := &fsm.RepairMember{Member: fsm.Member(req.Node), Replaces: req.Replaces, At: s.now().UnixMilli(), Cause: req.Cause}
@@ -51,4 +52,13 @@ func (s *Service) RecordRepair(ctx context.Context, term uint64, req peer.Repair
 		return nil // an earlier attempt was applied
 	}
 	return &NodeError{NodeConflict, "the cluster cannot repair this node; start it with an empty path.data to join again"}
+}
+
+// followsTooSoon reports whether new damage shows that the last repair has not helped. An absent log may still be
+// copied or mounted over the new log, which says nothing about the disk. That exception cannot apply twice in a row.
+func (s *Service) followsTooSoon(req peer.RepairRequest, last *fsm.Repair) bool {
+	if integrity.NamesAbsentLog(last.Cause) && !integrity.NamesAbsentLog(req.Cause) {
+		return false
+	}
+	return min(req.Found.UnixMilli(), s.now().UnixMilli())-last.At < repairsApart.Milliseconds()
 }

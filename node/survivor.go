@@ -37,7 +37,7 @@ func openSurvivor(id *identity, name string) (*survivorDisk, error) {
 }
 
 func errMissingLog(id *identity) *integrity.Damage {
-	return integrity.Damaged(id.path(raftLog), errors.New("it is missing, so check that its volume is mounted"))
+	return integrity.Damaged(id.path(raftLog), integrity.ErrMissing)
 }
 
 func errNothingLeft(damage *integrity.Damage) error {

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"hash/crc32"
 	"os"
+	"slices"
+	"strings"
 	"syscall"
 
 	"jeton/internal/system/errno"
@@ -89,14 +91,22 @@ func WriteJSON[T any](path string, object T) error {
 // ErrUnreadable is the problem of data that the disk cannot return.
 var ErrUnreadable = errors.New("it cannot be read")
 
-// The problems of an open log that is no longer at its path. A log that was only moved may come back.
+// The problems of a log that is not at its path. A log that was only moved may come back.
 var (
+	ErrMissing = errors.New("it is missing, so check that its volume is mounted") // at a start
 	ErrDeleted = errors.New("it was deleted")
 	ErrMoved   = errors.New("it was moved, or its volume was unmounted")
 )
 
+// NamesAbsentLog reports whether the text of a Damage, which is all that a repair records, has one of those problems.
+func NamesAbsentLog(cause string) bool {
+	return slices.ContainsFunc([]error{ErrMissing, ErrDeleted, ErrMoved}, func(problem error) bool {
+		return strings.HasSuffix(cause, problem.Error())
+	})
+}
+
 // Is reports whether the damage has that problem, for errors.Is. It compares texts, because a Damage is stored.
-// So the texts of ErrDeleted, ErrMoved and ErrRollback must not change.
+// So the texts of ErrMissing, ErrDeleted, ErrMoved and ErrRollback must not change.
 func (d *Damage) Is(problem error) bool { return d.Problem == problem.Error() }
 
 // IsUnreadable reports whether a read has failed because the data is lost. Other errors, such as a missing
