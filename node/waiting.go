@@ -49,8 +49,9 @@ func (n *Node) wait(ctx context.Context, peers net.Listener) (err error) {
 		}
 	}
 	defer w.release()
-	w.persistAndLock(ctx)
-	if (fromDisk || w.plan.Backoff == 0) && w.recheck(ctx) {
+	if !fromDisk && w.plan.Backoff > 0 { // the node has resumed before, so its first recheck waits too
+		w.persistAndLock(ctx)
+	} else if w.recheck(ctx) {
 		return errWaitEnded
 	}
 	if w.members, w.request, err = n.repairRequest(); err != nil {

@@ -20,6 +20,12 @@ func ownerValue(id string) uint64 {
 	return sum.Sum64()
 }
 
+// belongsToOther reports whether a scan has found the store of a different node id.
+func (s *scan) belongsToOther(id string) bool {
+	owner := numberOf(s.values[ownerKey])
+	return owner != 0 && owner != ownerValue(id)
+}
+
 // SetOwner records that the store belongs to a node id, whichever id it had.
 func (s *Store) SetOwner(id string) error {
 	return s.Stable.SetUint64([]byte(ownerKey), ownerValue(id))

@@ -30,19 +30,24 @@ func numberOf(value []byte) uint64 {
 	return binary.BigEndian.Uint64(value)
 }
 
-// Promises returns what r has written to the store, without reading the disk. r must no longer answer other nodes.
-func (s *Store) Promises(r *raft.Raft) integrity.Promises {
+// endsOf returns where r's log and its snapshot end, without reading the disk.
+func endsOf(r *raft.Raft) (log, snapshot position) {
 	stats := r.Stats()
 	endOf := func(part string) (end position) {
 		end.Index, _ = strconv.ParseUint(stats["last_"+part+"_index"], 10, 64) // Raft has formatted both numbers
 		end.Term, _ = strconv.ParseUint(stats["last_"+part+"_term"], 10, 64)
 		return end
 	}
-	log := endOf("log")
+	return endOf("log"), endOf("snapshot")
+}
+
+// Promises returns what r has written to the store, without reading the disk. r must no longer answer other nodes.
+func (s *Store) Promises(r *raft.Raft) integrity.Promises {
+	log, snapshot := endsOf(r)
 	if last := s.file.bounds.Load().last; last < log.Index { // Raft still counts entries that it has just removed
 		log = position{Index: last}
 	}
-	return promisesOf(log, endOf("snapshot"), func(key string) []byte {
+	return promisesOf(log, snapshot, func(key string) []byte {
 		value, _ := s.Stable.Get([]byte(key)) // nil if it is missing
 		return value
 	})
@@ -69,7 +74,7 @@ func Recheck(dir, id string, promised integrity.Promises) error {
 	if damage := found.loss(); damage != nil {
 		return damage
 	}
-	if owner := numberOf(found.values[ownerKey]); owner != 0 && owner != ownerValue(id) {
+	if found.belongsToOther(id) {
 		return found.inLog(errOtherOwner)
 	}
 	if s := found.snapshot; s != nil {

@@ -64,7 +64,7 @@ func ReadRemains(dir, savedDir, id string) (*Remains, error) {
 		r.Close()
 		return nil, err
 	}
-	if owner := numberOf(found.values[ownerKey]); saved.snapshot != nil && id != "" && owner != 0 && owner != ownerValue(id) {
+	if saved.snapshot != nil && id != "" && found.belongsToOther(id) {
 		found, intact, err = &scan{dir: dir}, nil, errOtherOwner
 	}
 	found.broken = cmp.Or(err, found.broken)

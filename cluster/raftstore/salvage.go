@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -22,9 +21,8 @@ func (f *FSM) Save(dir string, r *raft.Raft, log *slog.Logger) error {
 	}
 	end := f.applied
 	if end.Index == 0 { // the state is that of a snapshot, whose files may be gone too
-		stats := r.Stats()
-		if _, err := fmt.Sscan(stats["last_snapshot_index"]+" "+stats["last_snapshot_term"], &end.Index, &end.Term); err != nil || end.Index == 0 {
-			return err
+		if _, end = endsOf(r); end.Index == 0 {
+			return nil
 		}
 	}
 	if err := localfile.MkdirPrivate(dir); err != nil {
