@@ -150,7 +150,7 @@ func (n *Node) cured(damage *integrity.Damage) {
 // It must run before anything else reads them.
 func (n *Node) warnOfDamagedCaches() {
 	names, _ := fs.Glob(os.DirFS(n.id.dir), coverageDir+"/*.json") // the pattern is valid
-	for _, name := range append(names, caLabelFile, clockFile, comparisonFile, raftDir+"/members.json", raftDir+"/peers.json", raftDir+"/end.json") {
+	for _, name := range append(names, caLabelFile, clockFile, comparisonFile, resumedFile, raftDir+"/members.json", raftDir+"/peers.json", raftDir+"/end.json") {
 		if _, err := integrity.ReadJSON[struct{}](n.id.path(name)); integrity.IsDamage(err) {
 			n.log.Warn(err.Error() + "; this node does without that file; check its disk")
 		}

@@ -29,6 +29,7 @@ import (
 	"jeton/internal/clocks"
 	"jeton/internal/comparison"
 	"jeton/internal/diskspace"
+	"jeton/internal/integrity"
 	"jeton/internal/oidc"
 	"jeton/internal/overload"
 	"jeton/internal/system/dnscache"
@@ -116,6 +117,7 @@ type Node struct {
 	replaced   atomic.Bool // this run has found damage, and another takes its place
 	repair     *repair     // nil unless this run repairs the node
 	resumed    *repair     // nil unless the node has resumed under its id after a fault
+	resumedErr error       // why this run could not read the resumedFile
 	comparer   *comparison.Comparer
 	findings   findings
 
@@ -396,11 +398,15 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 // wasRemoved is called when it is certain that this node was removed. close erases the
 // node's secrets once nothing uses them.
 func (n *Node) wasRemoved() {
-	if n.resumed != nil && !n.adapter.leaving.Load() { // its request for a repair may have committed after all
+	switch leaving := n.adapter.leaving.Load(); {
+	case n.resumed != nil && !leaving: // its request for a repair may have committed after all
 		n.stopped(&lostData{Damage: n.resumed.Damage, retired: true})
-		return
+	case n.resumedErr != nil && !leaving:
+		n.stopped(fmt.Errorf("this node cannot tell whether it was removed or repaired: %w; make that file readable and start the node again, "+
+			"or empty path.data, which contains keys; see %s", n.resumedErr, integrity.Runbook))
+	default:
+		n.stopped(n.recordRemoval())
 	}
-	n.stopped(n.recordRemoval())
 }
 
 // recordRemoval returns the error with which a removed node stops.

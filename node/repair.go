@@ -92,8 +92,8 @@ func (n *Node) readDirectory() (err error) {
 	if n.repair, err = readRepair(n.id); err != nil || n.repair != nil {
 		return err
 	}
-	if s.resumed == nil {
-		s.resumed, _ = integrity.ReadJSON[*repair](n.id.path(resumedFile)) // without it, a late repair counts as a removal
+	if s.resumed == nil && !n.id.lacks(resumedFile) {
+		s.resumed, n.resumedErr = integrity.ReadJSON[*repair](n.id.path(resumedFile)) // only wasRemoved needs the file
 	}
 	if s.resumed != nil && s.resumed.Replaces == n.id.ID && n.id.Phase == phaseMember {
 		n.resumed = s.resumed

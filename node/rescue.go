@@ -116,7 +116,7 @@ func (n *Node) dropRescue() {
 	r := &n.supervisor.rescue
 	state := r.state.Load()
 	r.certs = nil
-	if n.resumed == nil {
+	if n.resumed == nil && n.resumedErr == nil {
 		_ = n.id.drop(resumedFile) // it belongs to a previous id, and every start tries again
 	}
 	if state == nil && n.id.lacks(savedDir) {

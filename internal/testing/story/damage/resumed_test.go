@@ -32,3 +32,43 @@ func TestANodeThatHasResumedIsNoLongerReportedAsDamaged(t *testing.T) {
 		}
 	})
 }
+
+func TestANodeThatCannotReadTheKeyOfALateRepairDoesNotEraseItself(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		s.revoke()
+		s.withoutRepairs()
+		n := s.Follower()
+		id := n.ID()
+		n.Stop()
+		back := s.moveAway(story.LogFile(n))
+		s.begin(n).End()
+		whileWaiting := s.copyData(n)
+		back()
+		n.Restart()
+		n.Stop()
+
+		readable := s.obstruct(inData(n, "resumed.json"))
+		n.Restart()
+		s.WaitReady()
+		s.wantRightAnswers()
+		n.Stop()
+		readable()
+		afterResuming := s.copyData(n)
+
+		whileWaiting() // its request arrives only now
+		story.Must(t, s.Leader(), http.MethodPut, story.ClusterSettings, `{"persistent":{"autopilot.repair":null}}`)
+		s.must(n.TryStart(""))
+		n.Drop()
+		afterResuming()
+		readable = s.obstruct(inData(n, "resumed.json"))
+		s.must(n.TryStart(""))
+		testkit.WantError(t, n.Err(), "removed or repaired", "resumed.json")
+		n.Drop()
+
+		readable()
+		s.must(n.TryStart(""))
+		s.awaitRepair(n, id)
+	})
+}
