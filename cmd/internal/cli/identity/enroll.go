@@ -161,5 +161,9 @@ func explained(c *cli.Client, err error) error {
 		return errors.New("the CA in the string does not verify the nodes; if the cluster's CA was replaced, get a new string with 'jeton token rotate --enroll', " +
 			"and otherwise give the nodes' CA with --cacert")
 	}
-	return fmt.Errorf("%w\nrun the command again with the same string, which is safe even if this request has arrived", c.Explained(err))
+	advice := "run the command again with the same string, which is safe even if this request has arrived"
+	if !responded {
+		advice += "; if the nodes were replaced since the string was created, name a present node with --url"
+	}
+	return fmt.Errorf("%w\n%s", c.Explained(err), advice)
 }

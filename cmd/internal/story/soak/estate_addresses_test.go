@@ -2,7 +2,13 @@
 
 package soak_test
 
-import "time"
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/security/token"
+)
 
 // replaceAllNodes replaces each node by a node at a new address. Enrolled machines must follow by themselves. For
 // other processes, a previous address stands for a name that the operator points at the new machine.
@@ -32,6 +38,14 @@ func (e *estate) noteWhoCannotFollow() {
 			e.locked(func() { f.readyAt, f.missedNodes = forever, true })
 		}
 	}
+}
+
+// namesReplacedNode reports whether an enrollment string has the address of a node that was replaced since.
+func (e *estate) namesReplacedNode(text string) bool {
+	enrollment, err := token.FindEnrollment(text)
+	e.must(err)
+	present := strings.Split(e.urls(), ",")
+	return slices.ContainsFunc(enrollment.URLs, func(url string) bool { return !slices.Contains(present, url) })
 }
 
 // repoint leads the connections of machines that are not enrolled to a node's new address.
