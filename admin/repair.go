@@ -54,11 +54,8 @@ func (s *Service) RecordRepair(ctx context.Context, term uint64, req peer.Repair
 	return &NodeError{NodeConflict, "the cluster cannot repair this node; start it with an empty path.data to join again"}
 }
 
-// followsTooSoon reports whether new damage shows that the last repair has not helped. An absent log may still be
-// copied or mounted over the new log, which says nothing about the disk. That exception cannot apply twice in a row.
+// followsTooSoon reports whether new damage shows that the last repair has not helped.
 func (s *Service) followsTooSoon(req peer.RepairRequest, last *fsm.Repair) bool {
-	if integrity.NamesAbsentLog(last.Cause) && !integrity.NamesAbsentLog(req.Cause) {
-		return false
-	}
-	return min(req.Found.UnixMilli(), s.now().UnixMilli())-last.At < repairsApart.Milliseconds()
+	intactFor := min(req.Found.UnixMilli(), s.now().UnixMilli()) - last.At
+	return intactFor < repairsApart.Milliseconds() && !integrity.MayBeLateCopy(last.Cause, req.Cause)
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -191,7 +192,11 @@ func (n *Node) rejoinRepaired(_ context.Context, peers net.Listener) error {
 			return err
 		}
 	}
-	if err := n.saveJoined(*r.Joined, peers); err != nil {
+	switch err := n.saveJoined(*r.Joined, peers); {
+	case integrity.IsDamage(err) && !n.id.lacks(raftLog):
+		// The old log has just been put back. The new id may have run already, so it needs its own repair.
+		return cmp.Or(n.id.setPhase(phaseMember), errWaitEnded)
+	case err != nil:
 		return err
 	}
 	return n.id.drop(repairFile)

@@ -103,9 +103,9 @@ func (w *waiter) run(ctx context.Context) error {
 			if held && w.whyNoRepair() == "" && w.recheck(ctx) { // the files may have just come back
 				return errWaitEnded
 			}
-			why := w.whyNoRepair()
-			held = why != ""
-			asking.Go(func() { answers <- w.ask(ctx, why) })
+			request := w.nextRequest()
+			held = request.Waits != ""
+			asking.Go(func() { answers <- w.ask(ctx, request) })
 		case answer := <-answers:
 			if err := w.conclude(answer); err != nil {
 				return err
@@ -174,15 +174,23 @@ func (w *waiter) whyNoRepair() string {
 	return ""
 }
 
+// nextRequest adds what the node has learnt while it waits.
+func (w *waiter) nextRequest() peer.RepairRequest {
+	request := w.request
+	request.Waits = w.whyNoRepair()
+	if errors.Is(w.recheckErr, integrity.ErrOtherOwner) { // see integrity.MayBeLateCopy
+		request.Cause = integrity.Damaged(w.n.id.path(raftLog), integrity.ErrOtherOwner).Error()
+	}
+	return request
+}
+
 // ask requests the repair. If there is a reason not to, it only reports that reason for the cluster's status.
-func (w *waiter) ask(ctx context.Context, whyNot string) repairAnswer {
-	if whyNot == "" {
-		joined, err := peer.RequestRepair(ctx, w.n.dns.DialContext, w.members, w.request)
+func (w *waiter) ask(ctx context.Context, request peer.RepairRequest) repairAnswer {
+	if request.Waits == "" {
+		joined, err := peer.RequestRepair(ctx, w.n.dns.DialContext, w.members, request)
 		return repairAnswer{joined, err}
 	}
-	report := w.request
-	report.Waits = whyNot
-	return repairAnswer{err: peer.ReportDamage(ctx, w.n.dns.DialContext, w.members, report)}
+	return repairAnswer{err: peer.ReportDamage(ctx, w.n.dns.DialContext, w.members, request)}
 }
 
 // conclude records an admission or a refusal, and returns how the run ends. It returns nil for any other answer.

@@ -73,6 +73,8 @@ func (l *checkedLog) use(call func() error) (err error) {
 	return call()
 }
 
+var errOverwritten = errors.New("another program has overwritten it")
+
 // write runs one transaction. The caller holds l.mu.
 func (l *checkedLog) write(transaction func() error) error {
 	return l.use(func() error {
@@ -85,7 +87,7 @@ func (l *checkedLog) write(transaction func() error) error {
 			return l.fail(err)
 		}
 		if l.transaction != 0 && meta.Transaction != l.transaction {
-			return l.fail(errors.New("another program has overwritten it"))
+			return l.fail(errOverwritten)
 		}
 		l.transaction = 0 // a transaction that fails may still be in the file
 		if err := transaction(); err != nil {

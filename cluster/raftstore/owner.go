@@ -1,7 +1,7 @@
 package raftstore
 
 import (
-	"errors"
+	"bytes"
 	"hash/fnv"
 
 	"jeton/internal/integrity"
@@ -10,8 +10,6 @@ import (
 // ownerKey is the key of the stable store that says which node id the store belongs to. Releases up to 0.6.0 write
 // 0 there, so their stores belong to any id.
 const ownerKey = "DiskCheck"
-
-var errOtherOwner = errors.New("it belongs to another node, or to this node before a repair")
 
 // ownerValue returns the value of ownerKey for a node id.
 func ownerValue(id string) uint64 {
@@ -28,7 +26,24 @@ func (s *scan) belongsToOther(id string) bool {
 
 // SetOwner records that the store belongs to a node id, whichever id it had.
 func (s *Store) SetOwner(id string) error {
+	if err := s.file.checkOwner(); err != nil {
+		return err
+	}
 	return s.Stable.SetUint64([]byte(ownerKey), ownerValue(id))
+}
+
+// checkOwner fails if another id's log was copied over the open file. A write misses that if both logs have had
+// equally many transactions, and SetOwner would then overwrite the evidence.
+func (l *checkedLog) checkOwner() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	known, _ := l.Get([]byte(ownerKey)) // nil if it is missing
+	return l.use(func() error {
+		if stored, err := l.bolt.Get([]byte(ownerKey)); err == nil && numberOf(known) != 0 && !bytes.HasPrefix(stored, known) {
+			return l.fail(errOverwritten)
+		}
+		return nil
+	})
 }
 
 // Claim marks the store as that of a node id. It returns an *integrity.Damage if the store belongs to another id:
@@ -39,7 +54,7 @@ func (s *Store) Claim(id string) error {
 	case 0:
 		_ = s.SetOwner(id) // a full disk must not prevent the start
 	default:
-		return integrity.Damaged(s.file.path, errOtherOwner)
+		return integrity.Damaged(s.file.path, integrity.ErrOtherOwner)
 	}
 	return nil
 }

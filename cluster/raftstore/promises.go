@@ -71,11 +71,11 @@ func Recheck(dir, id string, promised integrity.Promises) error {
 	if err := found.readStopped(); err != nil {
 		return err
 	}
+	if found.belongsToOther(id) {
+		return found.inLog(integrity.ErrOtherOwner)
+	}
 	if damage := found.loss(); damage != nil {
 		return damage
-	}
-	if found.belongsToOther(id) {
-		return found.inLog(errOtherOwner)
 	}
 	if s := found.snapshot; s != nil {
 		snapshot = position{s.meta.Index, s.meta.Term}

@@ -65,7 +65,7 @@ func ReadRemains(dir, savedDir, id string) (*Remains, error) {
 		return nil, err
 	}
 	if saved.snapshot != nil && id != "" && found.belongsToOther(id) {
-		found, intact, err = &scan{dir: dir}, nil, errOtherOwner
+		found, intact, err = &scan{dir: dir}, nil, integrity.ErrOtherOwner
 	}
 	found.broken = cmp.Or(err, found.broken)
 	r.history, r.Damage, r.EmptyLog = historyFrom(found.snapshot, intact), found.loss(), found.last == 0

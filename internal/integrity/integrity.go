@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"os"
-	"slices"
-	"strings"
 	"syscall"
 
 	"jeton/internal/system/errno"
@@ -98,15 +96,11 @@ var (
 	ErrMoved   = errors.New("it was moved, or its volume was unmounted")
 )
 
-// NamesAbsentLog reports whether the text of a Damage, which is all that a repair records, has one of those problems.
-func NamesAbsentLog(cause string) bool {
-	return slices.ContainsFunc([]error{ErrMissing, ErrDeleted, ErrMoved}, func(problem error) bool {
-		return strings.HasSuffix(cause, problem.Error())
-	})
-}
+// ErrOtherOwner is the problem of a log that another node id has written.
+var ErrOtherOwner = errors.New("it belongs to another node, or to this node before a repair")
 
 // Is reports whether the damage has that problem, for errors.Is. It compares texts, because a Damage is stored.
-// So the texts of ErrMissing, ErrDeleted, ErrMoved and ErrRollback must not change.
+// So the texts of ErrMissing, ErrDeleted, ErrMoved, ErrOtherOwner and ErrRollback must not change.
 func (d *Damage) Is(problem error) bool { return d.Problem == problem.Error() }
 
 // IsUnreadable reports whether a read has failed because the data is lost. Other errors, such as a missing

@@ -163,7 +163,7 @@ func explained(c *cli.Client, err error) error {
 	}
 	advice := "run the command again with the same string, which is safe even if this request has arrived"
 	if !responded {
-		advice += "; if the nodes were replaced since the string was created, name a present node with --url"
+		advice += "; if the addresses in the string are outdated, name a current node with --url"
 	}
 	return fmt.Errorf("%w\n%s", c.Explained(err), advice)
 }

@@ -62,7 +62,7 @@ func (r *run) enroll(text *credential, effect func(*spec.State, spec.ID) bool) {
 	dir := filepath.Join(r.dir, fmt.Sprint("machine-", id))
 	got := r.perform("jeton enroll, with "+text.label, change{about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool { return effect(s, id) }}, func() reply {
 		got := r.enrollIn(dir, text.value)
-		if r.estate != nil && r.estate.namesReplacedNode(text.value) && strings.Contains(got.text, "name a present node with --url") {
+		if r.estate != nil && r.estate.namesReplacedNode(text.value) && strings.Contains(got.text, "name a current node with --url") {
 			return r.enrollIn(dir, text.value, "--url", r.estate.urls())
 		}
 		return got

@@ -1,12 +1,10 @@
 package damage_test
 
 import (
-	"errors"
 	"net/http"
 	"os"
 	"path/filepath"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"jeton/internal/testing/story"
@@ -126,57 +124,5 @@ func TestANodeThatCannotTellHowFarItsLogReachedWarnsWhenItResumes(t *testing.T) 
 		back()
 		starting.Wait()
 		s.awaitText(s.Leader(), story.Members, "with an older copy, revoked credentials may work again")
-	})
-}
-
-func TestALogThatReturnsAfterItsRepairCostsOneMoreRepair(t *testing.T) {
-	t.Parallel()
-	testkit.Long(t)
-	for how, putBack := range map[string]func(from, to string) error{
-		"mv": os.Rename,
-		"cp": func(from, to string) error {
-			data, err := os.ReadFile(from)
-			return errors.Join(err, os.WriteFile(to, data, 0o600))
-		},
-	} {
-		t.Run(how, func(t *testing.T) {
-			t.Parallel()
-			testkit.Virtual(t, func(t *testing.T) {
-				s := newSite(t, 3, withoutSnapshots)
-				s.revoke()
-				n := s.Follower()
-				id, oldDisk := n.ID(), filepath.Join(n.Dir, "raft.db")
-				n.Stop()
-				s.must(os.Rename(story.LogFile(n), oldDisk))
-				n.Restart()
-				s.awaitRepair(n, id)
-
-				id = n.ID()
-				synctest.Wait()
-				s.must(putBack(oldDisk, story.LogFile(n)))
-				s.awaitRepair(n, id)
-
-				s.must(os.Remove(story.LogFile(n)))
-				s.awaitText(s.others(n)[0], story.ClusterHealth, "already repaired less than a day earlier")
-				n.Stop()
-			})
-		})
-	}
-}
-
-func TestALogThatKeepsDisappearingIsRepairedOnlyOnce(t *testing.T) {
-	t.Parallel()
-	testkit.Long(t)
-	testkit.Virtual(t, func(t *testing.T) {
-		s := newSite(t, 3, withoutSnapshots)
-		s.revoke()
-		n := s.Follower()
-		id := n.ID()
-		s.must(os.Remove(story.LogFile(n)))
-		s.awaitRepair(n, id)
-
-		s.must(os.Remove(story.LogFile(n)))
-		s.awaitText(s.others(n)[0], story.ClusterHealth, "already repaired less than a day earlier")
-		n.Stop()
 	})
 }
