@@ -29,6 +29,8 @@ type tokenFile struct {
 	value   string
 	renewed []time.Time // when the file got each value
 	repeats bool        // its holder repeats a forgotten renewal, which gives the same value a later expiry
+	// repeatBy is when the value expires with which its holder must repeat that renewal.
+	repeatBy time.Time
 	// enrolled is set if the file is in the directory of an enrolled machine.
 	enrolled bool
 	// missedNodes is set if that directory may lack the addresses of all present nodes.
@@ -59,7 +61,8 @@ func (e *estate) newTokenFile(name spec.Name, enrolled bool, unattended func() b
 					}
 				}
 				age := time.Since(f.renewed[len(f.renewed)-1])
-				if age > tokenLifetime-time.Minute && time.Since(hindered) < 2*time.Minute {
+				expiring := age > tokenLifetime-time.Minute || f.repeats && time.Until(f.repeatBy).Abs() < 10*time.Second
+				if expiring && time.Since(hindered) < 2*time.Minute {
 					f.readyAt = forever // it could not renew in time
 				}
 				overdue = age > tokenLifetime/2+2*time.Minute && time.Since(hindered) > 2*time.Minute && !f.repeats && !f.readyAt.Equal(forever)
@@ -158,6 +161,7 @@ func (e *estate) goBack(to time.Time) (lockedOut []*tokenFile) {
 			}
 		default:
 			f.readyAt, f.repeats = time.Now().Add(repeatTime), true
+			f.repeatBy = f.renewed[max(later-1, 0)].Add(tokenLifetime)
 		}
 	}
 	return lockedOut

@@ -58,7 +58,7 @@ func enrollMachine(r *run) {
 }
 
 func (r *run) enroll(text *credential, effect func(*spec.State, spec.ID) bool) {
-	id := r.newID()
+	id, began := r.newID(), r.now()
 	dir := filepath.Join(r.dir, fmt.Sprint("machine-", id))
 	got := r.perform("jeton enroll, with "+text.label, change{about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool { return effect(s, id) }}, func() reply {
 		got := r.enrollIn(dir, text.value)
@@ -67,7 +67,8 @@ func (r *run) enroll(text *credential, effect func(*spec.State, spec.ID) bool) {
 		}
 		return got
 	})
-	if got.ok {
+	// After a wait for a partitioned node, the model does not know when the value's lifetime has begun.
+	if got.ok && r.now().Sub(began) < time.Second {
 		value, err := os.ReadFile(filepath.Join(dir, "token"))
 		r.must(err)
 		r.hand(spec.Secret{ID: id}, string(value), "token of the machine with "+text.label)
