@@ -271,6 +271,9 @@ func (l *checkedLog) SetUint64(key []byte, value uint64) error {
 func (l *checkedLog) Set(key, value []byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if err := l.checkOwner(); err != nil {
+		return err
+	}
 	return l.set(key, value)
 }
 

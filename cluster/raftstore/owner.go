@@ -26,17 +26,12 @@ func (s *scan) belongsToOther(id string) bool {
 
 // SetOwner records that the store belongs to a node id, whichever id it had.
 func (s *Store) SetOwner(id string) error {
-	if err := s.file.checkOwner(); err != nil {
-		return err
-	}
 	return s.Stable.SetUint64([]byte(ownerKey), ownerValue(id))
 }
 
 // checkOwner fails if another id's log was copied over the open file. A write misses that if both logs have had
-// equally many transactions, and SetOwner would then overwrite the evidence.
+// equally many transactions, and SetOwner would then overwrite the evidence. The caller holds l.mu.
 func (l *checkedLog) checkOwner() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	known, _ := l.Get([]byte(ownerKey)) // nil if it is missing
 	return l.use(func() error {
 		if stored, err := l.bolt.Get([]byte(ownerKey)); err == nil && numberOf(known) != 0 && !bytes.HasPrefix(stored, known) {
