@@ -14,6 +14,8 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/program"
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 )
 
 // allCommands returns cmd and every command below it that the help shows.
@@ -78,7 +80,7 @@ func TestTheCommandsAgree(t *testing.T) {
 				t.Errorf("%s has the placeholder %s: use a known one, and put a flag's in backquotes in its usage", name, word)
 			}
 		}
-		if help := jeton(t, nil, "", append(strings.Fields(name)[1:], "--help")...).stdout; strings.Contains(help, "[=") || !strings.Contains(help, "--help") {
+		if help := commandtest.Jeton(t, nil, "", append(strings.Fields(name)[1:], "--help")...).Stdout; strings.Contains(help, "[=") || !strings.Contains(help, "--help") {
 			t.Errorf("the help of %s is\n%s", name, help)
 		}
 	}
@@ -125,12 +127,12 @@ func TestALikelyGuessNamesTheRightCommand(t *testing.T) {
 		"server":                          "jeton start",
 		"logs":                            "jeton audit",
 	} {
-		o := jeton(t, nil, "", strings.Fields(guess)...)
-		if o.code != exitUsage || !strings.Contains(o.stderr, "did you mean '"+want+"'") || strings.Contains(o.stderr, "redacted") {
+		o := commandtest.Jeton(t, nil, "", strings.Fields(guess)...)
+		if o.Code != exit.Usage || !strings.Contains(o.Stderr, "did you mean '"+want+"'") || strings.Contains(o.Stderr, "redacted") {
 			t.Errorf("jeton %s: %+v, want the advice %s", guess, o, want)
 		}
 	}
-	jeton(t, nil, "", "--version").expect(t, exitOK, jeton(t, nil, "", "version").stdout, "")
+	commandtest.Jeton(t, nil, "", "--version").Expect(t, exit.OK, commandtest.Jeton(t, nil, "", "version").Stdout, "")
 }
 
 // commandInPage matches a command in a block or a code span, up to the end of its arguments.

@@ -15,6 +15,7 @@ import (
 	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/node/nodetest"
 )
 
@@ -65,7 +66,7 @@ func BenchmarkApply(b *testing.B) {
 		applies += timed(func(namespace string) error {
 			var stderr strings.Builder
 			file := strings.NewReader(accountsFile(namespace, accounts, "roles: [viewer]"))
-			if commandtest.Run(b, []string{"jeton", "apply", "-f", "-"}, file, io.Discard, &stderr, env) != exitOK {
+			if commandtest.Run(b, []string{"jeton", "apply", "-f", "-"}, file, io.Discard, &stderr, env) != exit.OK {
 				return fmt.Errorf("apply: %s", &stderr)
 			}
 			return nil

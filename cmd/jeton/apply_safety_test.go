@@ -7,6 +7,10 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/testkit"
 )
 
 // directoryWith creates the files, and an empty directory for a name that ends in a slash.
@@ -18,7 +22,7 @@ func (a applying) directoryWith(files map[string]string) string {
 			a.Fatal(err)
 		}
 		if base != "" {
-			writeFile(a.T, filepath.Join(dir, name), text)
+			testkit.WriteFile(a.T, filepath.Join(dir, name), text)
 		}
 	}
 	return dir
@@ -26,61 +30,61 @@ func (a applying) directoryWith(files map[string]string) string {
 
 func skippedInputDeletesNothing(a applying) {
 	const api, cron = "accounts: {skip/api: {}}", "accounts:\n  skip/cron: {}\n"
-	a.has(a.apply(api+"\n---\n"+cron), exitOK)
-	prune := func(name, text string, flags ...string) outcome {
+	a.Has(a.Apply(api+"\n---\n"+cron), exit.OK)
+	prune := func(name, text string, flags ...string) commandtest.Outcome {
 		dir := a.directoryWith(map[string]string{"api.yml": api, name: text})
-		return a.run("", append([]string{"apply", "-f", dir, "--prune", "--yes"}, flags...)...)
+		return a.Jeton(append([]string{"apply", "-f", dir, "--prune", "--yes"}, flags...)...)
 	}
-	prune("jobs/cron.JSON", `{"accounts": {"skip\/cron": {}}}`).expect(a.T, exitOK, unchanged, "")
+	prune("jobs/cron.JSON", `{"accounts": {"skip\/cron": {}}}`).Expect(a.T, exit.OK, unchanged, "")
 	for _, name := range []string{"cron.yml.txt", "cron", "cron.jsonc", ".cron.yml", ".jobs/cron.yml"} {
-		a.has(prune(name, cron), exitFailed, filepath.Base(name), "is not read, but it names skip/cron")
+		a.Has(prune(name, cron), exit.Failed, filepath.Base(name), "is not read, but it names skip/cron")
 	}
-	a.has(prune("cron.json", `{"acounts": {"skip/cron": {}}}`), exitFailed, "is not read, but it names skip/cron")
-	a.has(prune("cron.json", `{"accounts": {"skip/cr`), exitFailed, "cron.json:1:")
-	a.has(prune("cron.json", ""), exitFailed, "the file is empty")
-	a.has(prune("submodule/", ""), exitFailed, "the directory is empty")
-	a.has(prune("cron.yml", "roles: {}\naccounts:\n"), exitFailed, "cron.yml:2: accounts has no value")
+	a.Has(prune("cron.json", `{"acounts": {"skip/cron": {}}}`), exit.Failed, "is not read, but it names skip/cron")
+	a.Has(prune("cron.json", `{"accounts": {"skip/cr`), exit.Failed, "cron.json:1:")
+	a.Has(prune("cron.json", ""), exit.Failed, "the file is empty")
+	a.Has(prune("submodule/", ""), exit.Failed, "the directory is empty")
+	a.Has(prune("cron.yml", "roles: {}\naccounts:\n"), exit.Failed, "cron.yml:2: accounts has no value")
 
 	for name, text := range map[string]string{
 		"package.json": `{"name": "accounts"}`, "body.json": `{"roles": ["a"]}`, "list.json": "[1]", "tsconfig.json": "// notes\n{}",
 		"api.yml~": cron, ".api.yml.swp": cron, ".git/ORIG": cron, "README.md": "We had skip/cron.",
 	} {
-		a.has(prune(name, text, "--dry-run"), exitOK, "- account skip/cron")
+		a.Has(prune(name, text, "--dry-run"), exit.OK, "- account skip/cron")
 	}
 }
 
 func aMissingValueDeletesNothing(a applying) {
-	a.has(a.apply("accounts:\n  blank/a:\n    trusts:\n"), exitOK, "Applied.")
-	a.has(a.apply("accounts: {blank/a: {roles: viewer, trusts: {t: {issuer: github, claims: {repository_id: 1}}}}}"), exitOK)
+	a.Has(a.Apply("accounts:\n  blank/a:\n    trusts:\n"), exit.OK, "Applied.")
+	a.Has(a.Apply("accounts: {blank/a: {roles: viewer, trusts: {t: {issuer: github, claims: {repository_id: 1}}}}}"), exit.OK)
 	for _, value := range []string{"", " ~", " null", "\n      # t: {}"} {
 		file := "accounts:\n  blank/a:\n    trusts:" + value
-		a.has(a.apply(file), exitFailed, "stdin:2: account blank/a", "write `trusts: {}`")
-		a.has(a.apply(file, "--prune", "--yes"), exitFailed, "write `trusts: {}`")
+		a.Has(a.Apply(file), exit.Failed, "stdin:2: account blank/a", "write `trusts: {}`")
+		a.Has(a.Apply(file, "--prune", "--yes"), exit.Failed, "write `trusts: {}`")
 	}
-	a.has(a.apply("accounts:\n  blank/a:", "--prune", "--yes"), exitFailed, "write `trusts: {}`")
-	a.has(a.apply("accounts:\n  blank/a:\n    roles:", "--dry-run"), exitOK, "warning: stdin:2: account blank/a loses all roles")
-	a.has(a.apply("accounts: {blank/a: {trusts: {t: {issuer: github, claims: {repository_id: [1, 2]}}}}}"), exitFailed, "one trust for each value")
-	a.has(a.apply("accounts: {blank/a: {trusts: {}}}"), exitOK, "- trust blank/a/t")
+	a.Has(a.Apply("accounts:\n  blank/a:", "--prune", "--yes"), exit.Failed, "write `trusts: {}`")
+	a.Has(a.Apply("accounts:\n  blank/a:\n    roles:", "--dry-run"), exit.OK, "warning: stdin:2: account blank/a loses all roles")
+	a.Has(a.Apply("accounts: {blank/a: {trusts: {t: {issuer: github, claims: {repository_id: [1, 2]}}}}}"), exit.Failed, "one trust for each value")
+	a.Has(a.Apply("accounts: {blank/a: {trusts: {}}}"), exit.OK, "- trust blank/a/t")
 }
 
 func anyJSONIsRead(a applying) {
-	a.has(a.apply("\t{\"accounts\"\n:{\"json\\/a\":\n{\"description\": \"\\ud83d\\ude80 \u2028 \\\"\"}}}"), exitOK, "Applied.")
-	a.has(a.run("", "export", "json"), exitOK, `\U0001F680 \L \""`)
-	a.has(a.apply("{\"accounts\": {\n\"json/a\": {\n\"role\": 1}}}"), exitFailed, `stdin:3: account json/a: unknown key "role"`)
+	a.Has(a.Apply("\t{\"accounts\"\n:{\"json\\/a\":\n{\"description\": \"\\ud83d\\ude80 \u2028 \\\"\"}}}"), exit.OK, "Applied.")
+	a.Has(a.Jeton("export", "json"), exit.OK, `\U0001F680 \L \""`)
+	a.Has(a.Apply("{\"accounts\": {\n\"json/a\": {\n\"role\": 1}}}"), exit.Failed, `stdin:3: account json/a: unknown key "role"`)
 }
 
 func numbersKeepTheirDigits(a applying) {
 	numbers := []string{"123456789012345678901234567890", "0.12345678901234567890123", "9007199254740993", "1.10", "1e400"}
 	role := `{"metadata":{"n":[` + strings.Join(numbers, ",") + `]}}`
-	a.has(a.run(role, "role", "create", "numbers", "--file", "-"), exitOK)
-	exported := a.run("", "export")
-	a.has(exported, exitOK, numbers...)
-	a.must("role", "delete", "numbers")
-	a.has(a.apply(exported.stdout), exitOK, numbers...)
-	a.has(a.run("", "role", "show", "numbers"), exitOK, numbers...)
-	a.has(a.apply(strings.Replace(exported.stdout, "1.10,", "11e-1,", 1), "--check"), exitOK)
-	a.has(a.apply(strings.Replace(exported.stdout, "567890,", "567891,", 1), "--check"), exitDrift)
-	a.has(a.apply("roles: {numbers: {metadata: {n: [+123_456789012345678901234567890, .12345678901234567890123]}}}"), exitOK, numbers[:2]...)
+	a.Has(a.Input(role).Jeton("role", "create", "numbers", "--file", "-"), exit.OK)
+	exported := a.Jeton("export")
+	a.Has(exported, exit.OK, numbers...)
+	a.Value("role", "delete", "numbers")
+	a.Has(a.Apply(exported.Stdout), exit.OK, numbers...)
+	a.Has(a.Jeton("role", "show", "numbers"), exit.OK, numbers...)
+	a.Has(a.Apply(strings.Replace(exported.Stdout, "1.10,", "11e-1,", 1), "--check"), exit.OK)
+	a.Has(a.Apply(strings.Replace(exported.Stdout, "567890,", "567891,", 1), "--check"), exit.Drift)
+	a.Has(a.Apply("roles: {numbers: {metadata: {n: [+123_456789012345678901234567890, .12345678901234567890123]}}}"), exit.OK, numbers[:2]...)
 }
 
 func largeRolesDoNotOverload(a applying) {
@@ -88,8 +92,8 @@ func largeRolesDoNotOverload(a applying) {
 	for i := range 150 {
 		file += fmt.Sprintf("  large-%d: *role\n", i)
 	}
-	if o := a.apply(file); o.code != exitOK {
-		a.Errorf("%.500s", o.stderr)
+	if o := a.Apply(file); o.Code != exit.OK {
+		a.Errorf("%.500s", o.Stderr)
 	}
 }
 
@@ -103,7 +107,7 @@ func aBusyNodeIsAskedAgain(a applying) {
 		w.Header().Set("X-Elastic-Product", "Elasticsearch")
 		w.WriteHeader(http.StatusServiceUnavailable)
 	})
-	a.has(busy.apply("accounts: {busy/a: {}}"), exitOK, "Applied.")
+	a.Has(busy.Apply("accounts: {busy/a: {}}"), exit.OK, "Applied.")
 }
 
 func aDryRunCountsItsIssuers(a applying) {
@@ -111,21 +115,21 @@ func aDryRunCountsItsIssuers(a applying) {
 	for i := range 1100 {
 		file += fmt.Sprintf("  i%d: {url: \"https://i%[1]d.example\", %s}\n", i, pastedKey())
 	}
-	a.has(a.apply(file, "--dry-run"), exitFailed, "nothing was changed", "the limit")
+	a.Has(a.Apply(file, "--dry-run"), exit.Failed, "nothing was changed", "the limit")
 }
 
 func aTeamTakesRightsAway(a applying) {
-	a.has(a.apply(`
+	a.Has(a.Apply(`
 roles: {less-admin: {global: {service_account: {manage: {names: less/*, roles: less-*}}}}}
-accounts: {less/a: {roles: [viewer, editor], trusts: {t: {issuer: github, claims: {repository_id: 1}}}}}`), exitOK)
+accounts: {less/a: {roles: [viewer, editor], trusts: {t: {issuer: github, claims: {repository_id: 1}}}}}`), exit.OK)
 	team := a.as("less/pipeline", "less-admin")
 	const narrower = "t: {issuer: github, claims: {repository_id: 1, ref: refs/heads/main}}"
-	a.has(team.apply("accounts: {less/a: {roles: viewer, trusts: {"+narrower+", new: {issuer: github, claims: {repository_id: 2}}}}}"),
-		exitFailed, "because of 1 error", "trust less/a/new")
-	a.has(team.apply("accounts: {less/a: {roles: viewer, trusts: {"+narrower+"}}}"), exitOK, "2 to update", "Applied.")
-	a.must("account", "create", "less/b", "--role", "viewer,editor")
-	team.run("", "account", "create", "less/b", "--replace", "--role", "viewer").expect(a.T, exitOK, "less/b was replaced\n", "")
-	team.must("account", "disable", "less/a")
-	a.has(team.run("", "account", "enable", "less/a"), exitFailed, "may not grant the role [viewer]")
-	a.has(team.apply("accounts: {less/a: {roles: viewer}}", "--dry-run"), exitFailed, "may not grant the role [viewer]")
+	a.Has(team.Apply("accounts: {less/a: {roles: viewer, trusts: {"+narrower+", new: {issuer: github, claims: {repository_id: 2}}}}}"),
+		exit.Failed, "because of 1 error", "trust less/a/new")
+	a.Has(team.Apply("accounts: {less/a: {roles: viewer, trusts: {"+narrower+"}}}"), exit.OK, "2 to update", "Applied.")
+	a.Value("account", "create", "less/b", "--role", "viewer,editor")
+	team.Jeton("account", "create", "less/b", "--replace", "--role", "viewer").Expect(a.T, exit.OK, "less/b was replaced\n", "")
+	team.Value("account", "disable", "less/a")
+	a.Has(team.Jeton("account", "enable", "less/a"), exit.Failed, "may not grant the role [viewer]")
+	a.Has(team.Apply("accounts: {less/a: {roles: viewer}}", "--dry-run"), exit.Failed, "may not grant the role [viewer]")
 }

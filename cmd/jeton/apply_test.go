@@ -11,59 +11,30 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
 
 	"jeton/cmd/internal/apply"
 	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
 // applying runs commands in this process against one node.
 type applying struct {
-	*testing.T
-	url   string
-	token string // "" for elastic
+	commandtest.Terminal
+	url string
 }
 
-func (a applying) env() []string {
-	if a.token == "" {
-		return []string{"JETON_URL=" + a.url, "JETON_PASSWORD=" + testPassword}
-	}
-	return []string{"JETON_URL=" + a.url, "JETON_TOKEN=" + a.token}
-}
-
-func (a applying) run(stdin string, args ...string) outcome {
-	return jeton(a.T, a.env(), stdin, args...)
-}
-
-func (a applying) must(args ...string) string {
-	a.Helper()
-	o := a.run("", args...)
-	if o.code != exitOK {
-		a.Fatalf("%v: %+v", args, o)
-	}
-	return strings.TrimSpace(o.stdout)
-}
-
-func (a applying) apply(text string, flags ...string) outcome {
-	return a.run(text, append([]string{"apply", "-f", "-"}, flags...)...)
-}
-
-// has fails the test unless the command exited with the code and printed all parts.
-func (a applying) has(o outcome, code int, parts ...string) {
-	a.Helper()
-	if o.code != code || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(o.stdout+o.stderr, part) }) {
-		a.Errorf("exit code %d, want %d with %q:\n%s%s", o.code, code, parts, o.stdout, o.stderr)
-	}
-}
+// at returns the same caller at a different URL.
+func (a applying) at(url string) applying { return applying{a.With("JETON_URL=" + url), url} }
 
 func (a applying) accepts(token string) bool {
 	a.Helper()
-	status, _, err := get(a.T, a.url+authenticate, token)
+	status, _, err := testkit.Get(a.T, a.url+story.WhoAmI, token)
 	if err != nil {
 		a.Fatal(err)
 	}
@@ -72,8 +43,8 @@ func (a applying) accepts(token string) bool {
 
 // as returns a caller that is a new account with the role.
 func (a applying) as(account, role string) applying {
-	a.must("account", "create", account, "--role", role)
-	a.token = a.must("token", "create", account, "t")
+	a.Value("account", "create", account, "--role", role)
+	a.Env = []string{"JETON_URL=" + a.url, "JETON_TOKEN=" + a.Value("token", "create", account, "t")}
 	return a
 }
 
@@ -95,8 +66,7 @@ func (a applying) through(intercept func(w http.ResponseWriter, r *http.Request,
 			intercept(w, r, node)
 		}
 	}))
-	a.url = proxy.URL
-	return a
+	return a.at(proxy.URL)
 }
 
 // pastedKey keeps a node from fetching an issuer's keys.
@@ -111,11 +81,12 @@ const unchanged = "No changes: the cluster matches the files.\n"
 func TestApply(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		admin := applying{t, nodetest.Start(t, 1).Nodes[0].URL(), ""}
-		admin.must("settings", "set", "oauth.issuer=https://jeton.example")
+		url := nodetest.Start(t, 1).Nodes[0].URL()
+		admin := applying{commandtest.Admin(t, url), url}
+		admin.Value("settings", "set", "oauth.issuer=https://jeton.example")
 		first := "issuers: {github: {preset: github, " + pastedKey() + "}}\naccounts: {first/ci: {trusts: {main: {issuer: github, claims: {repository: acme/ci, ref: refs/heads/main}}}}}"
-		admin.has(admin.apply(first), exitOK, `url: "https://token.actions.githubusercontent.com"`, "warning: stdin:2: trust first/ci/main: [repository] matches by a name")
-		admin.apply(first).expect(t, exitOK, unchanged, "")
+		admin.Has(admin.Apply(first), exit.OK, `url: "https://token.actions.githubusercontent.com"`, "warning: stdin:2: trust first/ci/main: [repository] matches by a name")
+		admin.Apply(first).Expect(t, exit.OK, unchanged, "")
 
 		for _, story := range []struct {
 			name string
@@ -139,11 +110,11 @@ func TestApply(t *testing.T) {
 			{"a team takes rights away", aTeamTakesRightsAway},
 			{"large roles do not overload a node", largeRolesDoNotOverload},
 		} {
-			testkit.Case(t, story.name, func(t *testing.T) { story.tell(applying{t, admin.url, ""}) })
+			testkit.Case(t, story.name, func(t *testing.T) { story.tell(admin) })
 		}
 
-		exported := admin.must("export")
-		admin.apply(exported, "--prune").expect(t, exitOK, unchanged, "")
+		exported := admin.Value("export")
+		admin.Apply(exported, "--prune").Expect(t, exit.OK, unchanged, "")
 		if strings.Contains(exported, "AAEAA") || strings.Contains(exported, "superuser") || !strings.Contains(exported, "\n  github:\n") {
 			t.Errorf("the export:\n%s", exported)
 		}
@@ -159,26 +130,26 @@ accounts:
     roles: [viewer, drift, viewer]
     trusts:
       main: {issuer: github, claims: {repository_id: 42, ref: refs/heads/main}, roles: [viewer, drift]}`
-	a.has(a.apply(file, "--dry-run"), exitOK, "Plan: 3 to create")
-	a.has(a.apply(file, "--check"), exitDrift, "Plan: 3 to create")
-	a.has(a.apply(file), exitOK, "Plan: 3 to create", "Applied.")
-	a.apply(file, "--check").expect(a.T, exitOK, unchanged, "")
+	a.Has(a.Apply(file, "--dry-run"), exit.OK, "Plan: 3 to create")
+	a.Has(a.Apply(file, "--check"), exit.Drift, "Plan: 3 to create")
+	a.Has(a.Apply(file), exit.OK, "Plan: 3 to create", "Applied.")
+	a.Apply(file, "--check").Expect(a.T, exit.OK, unchanged, "")
 
-	trust := a.must("trust", "show", "drift/ci", "main", "-o", "json")
-	a.must("account", "disable", "drift/ci")
-	a.must("trust", "create", "drift/ci", "by-hand", "--issuer", "github", "--claim", "repository_id=7")
-	a.has(a.apply("roles: {auditor: {cluster: [read_security]}}"), exitOK)
+	trust := a.Value("trust", "show", "drift/ci", "main", "-o", "json")
+	a.Value("account", "disable", "drift/ci")
+	a.Value("trust", "create", "drift/ci", "by-hand", "--issuer", "github", "--claim", "repository_id=7")
+	a.Has(a.Apply("roles: {auditor: {cluster: [read_security]}}"), exit.OK)
 	auditor := a.as("audit/ci", "auditor")
-	a.has(auditor.apply(file, "--check"), exitDrift, "enabled: false -> true", "- trust drift/ci/by-hand")
-	a.has(auditor.apply(file, "--dry-run"), exitFailed, "stdin:5: account drift/ci: action [")
-	a.has(a.apply(file), exitOK, "Plan: 0 to create, 1 to update, 1 to delete.")
-	if now := a.must("trust", "show", "drift/ci", "main", "-o", "json"); now != trust {
+	a.Has(auditor.Apply(file, "--check"), exit.Drift, "enabled: false -> true", "- trust drift/ci/by-hand")
+	a.Has(auditor.Apply(file, "--dry-run"), exit.Failed, "stdin:5: account drift/ci: action [")
+	a.Has(a.Apply(file), exit.OK, "Plan: 0 to create, 1 to update, 1 to delete.")
+	if now := a.Value("trust", "show", "drift/ci", "main", "-o", "json"); now != trust {
 		a.Errorf("an unchanged trust was replaced:\n%s\n%s", trust, now)
 	}
 }
 
 func refusalPreventsAll(a applying) {
-	a.has(a.apply(`
+	a.Has(a.Apply(`
 issuers:
   plain: {url: "ftp://issuer.example"}
 accounts:
@@ -190,44 +161,44 @@ accounts:
         issuer: gitub
   refused/bad name: {}
   elastic/mine: {}
-  refused/typo: {enbled: false}`), exitFailed, "nothing was changed, because of 6 errors:", `stdin:13: account refused/typo: unknown key "enbled"`,
+  refused/typo: {enbled: false}`), exit.Failed, "nothing was changed, because of 6 errors:", `stdin:13: account refused/typo: unknown key "enbled"`,
 		"stdin:3: issuer plain: [url] must", "stdin:7: trust refused/good/everybody: this trust would admit strangers",
 		"stdin:10: trust refused/good/typo: issuer [gitub] does not exist", "stdin:11: account refused/bad name", "stdin:12: account elastic/mine")
-	a.has(a.run("", "export", "refused"), exitFailed, "has no accounts")
-	a.has(a.apply("accounts:\n  refused/good:\n    roles:\n      - veiwer", "--dry-run"), exitOK, "warning: stdin:4: account refused/good: role veiwer does not exist")
+	a.Has(a.Jeton("export", "refused"), exit.Failed, "has no accounts")
+	a.Has(a.Apply("accounts:\n  refused/good:\n    roles:\n      - veiwer", "--dry-run"), exit.OK, "warning: stdin:4: account refused/good: role veiwer does not exist")
 }
 
 func pruningAsksFirst(a applying) {
-	a.has(a.apply("accounts: {prune/a: {}, prune/b: {trusts: {t: {issuer: github, claims: {repository_id: 1}}}}, prune-not/c: {}}"), exitOK)
-	pruned, kept := a.must("token", "create", "prune/b", "old"), a.must("token", "create", "prune-not/c", "t")
+	a.Has(a.Apply("accounts: {prune/a: {}, prune/b: {trusts: {t: {issuer: github, claims: {repository_id: 1}}}}, prune-not/c: {}}"), exit.OK)
+	pruned, kept := a.Value("token", "create", "prune/b", "old"), a.Value("token", "create", "prune-not/c", "t")
 	dir := a.TempDir()
-	writeFile(a.T, filepath.Join(dir, "a.yml"), "accounts: {prune/a: {}}")
-	writeFile(a.T, filepath.Join(dir, "b.yml"), "")
-	a.has(a.run("", "apply", "-f", dir), exitOK, unchanged)
-	a.has(a.run("", "apply", "-f", dir, "--prune", "--yes"), exitFailed, "b.yml: the file is empty")
-	a.has(a.run("", "apply", "-f", filepath.Join(dir, "a.yml"), "-f", filepath.Join(dir, "gone.yml"), "--prune", "--yes"), exitFailed, "gone.yml", "nothing was changed")
-	writeFile(a.T, filepath.Join(dir, "b.yml"), "accounts: {}")
+	testkit.WriteFile(a.T, filepath.Join(dir, "a.yml"), "accounts: {prune/a: {}}")
+	testkit.WriteFile(a.T, filepath.Join(dir, "b.yml"), "")
+	a.Has(a.Jeton("apply", "-f", dir), exit.OK, unchanged)
+	a.Has(a.Jeton("apply", "-f", dir, "--prune", "--yes"), exit.Failed, "b.yml: the file is empty")
+	a.Has(a.Jeton("apply", "-f", filepath.Join(dir, "a.yml"), "-f", filepath.Join(dir, "gone.yml"), "--prune", "--yes"), exit.Failed, "gone.yml", "nothing was changed")
+	testkit.WriteFile(a.T, filepath.Join(dir, "b.yml"), "accounts: {}")
 	for _, answer := range []string{"", "n\n"} {
-		a.has(a.run(answer, "apply", "-f", dir, "--prune"), exitFailed, "- token prune/b/old (is revoked)", "skip the question with --yes")
+		a.Has(a.Input(answer).Jeton("apply", "-f", dir, "--prune"), exit.Failed, "- token prune/b/old (is revoked)", "skip the question with --yes")
 	}
 
 	// Somebody changes the account while the question is open.
 	answer := io.MultiReader(readerFunc(func([]byte) (int, error) {
-		a.must("account", "create", "prune/b", "--replace", "--description", "still needed")
+		a.Value("account", "create", "prune/b", "--replace", "--description", "still needed")
 		return 0, io.EOF
 	}), strings.NewReader("y\n"))
 	var out strings.Builder
-	code := commandtest.Run(a.T, []string{"jeton", "apply", "-f", dir, "--prune"}, answer, &out, &out, a.env())
-	a.has(outcome{code, out.String(), ""}, exitFailed, "stopped after 0 of 3 changes", "failed: delete account prune/b: somebody else changed it")
+	code := commandtest.Run(a.T, []string{"jeton", "apply", "-f", dir, "--prune"}, answer, &out, &out, a.Env)
+	a.Has(commandtest.Outcome{code, out.String(), ""}, exit.Failed, "stopped after 0 of 3 changes", "failed: delete account prune/b: somebody else changed it")
 	if !a.accepts(pruned) {
 		a.Error("the token was revoked without consent")
 	}
 
-	a.has(a.run("y\n", "apply", "-f", dir, "--prune"), exitOK, "Applied.")
+	a.Has(a.Input("y\n").Jeton("apply", "-f", dir, "--prune"), exit.OK, "Applied.")
 	if a.accepts(pruned) || !a.accepts(kept) {
 		a.Error("pruning must revoke the tokens of its namespace, and no others")
 	}
-	a.must("account", "create", "prune/b") // no token is left over
+	a.Value("account", "create", "prune/b") // no token is left over
 }
 
 type readerFunc func([]byte) (int, error)
@@ -235,32 +206,32 @@ type readerFunc func([]byte) (int, error)
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 func aTeamHasItsNamespace(a applying) {
-	a.has(a.apply(`
+	a.Has(a.Apply(`
 roles:
   team-admin: {global: {service_account: {manage: {names: team/*, roles: team-*}}}}
   team-read: {}
 accounts:
-  team/special: {roles: viewer}`), exitOK)
+  team/special: {roles: viewer}`), exit.OK)
 	team := a.as("team/pipeline", "team-admin")
-	exported := team.must("export")
+	exported := team.Value("export")
 	if want := "accounts:\n  team/pipeline:\n    roles: [team-admin]\n  team/special:\n    roles: [viewer]"; exported != want {
 		a.Errorf("the team's export:\n%s", exported)
 	}
-	team.apply(exported, "--prune").expect(a.T, exitOK, unchanged, "")
+	team.Apply(exported, "--prune").Expect(a.T, exit.OK, unchanged, "")
 
 	const trusts = "trusts: {main: {issuer: github, claims: {repository_id: 42, ref: refs/heads/main}}}"
-	a.has(team.apply(`
+	a.Has(team.Apply(`
 roles: {team-more: {}}
 issuers: {mine: {preset: gitlab, `+pastedKey()+`}}
 accounts:
   team/good: {roles: team-read}
   team/greedy: {roles: superuser}
   team/special: {roles: viewer, `+trusts+`}
-  other/a: {}`), exitFailed, "because of 5 errors", "stdin:2: role team-more", "stdin:3: issuer mine",
+  other/a: {}`), exit.Failed, "because of 5 errors", "stdin:2: role team-more", "stdin:3: issuer mine",
 		"stdin:6: account team/greedy", "may not grant the role [superuser]", "stdin:7: trust team/special/main", "stdin:8: account other/a")
-	a.has(team.apply("accounts: {team/good: {}}", "--prune", "--yes"), exitFailed, "--prune would delete account team/pipeline")
+	a.Has(team.Apply("accounts: {team/good: {}}", "--prune", "--yes"), exit.Failed, "--prune would delete account team/pipeline")
 	// The trust is allowed because the account loses the role that the team may not grant.
-	a.has(team.apply("accounts: {team/good: {roles: team-read}, team/special: {"+trusts+"}}"), exitOK, "Plan: 2 to create, 1 to update", "Applied.")
+	a.Has(team.Apply("accounts: {team/good: {roles: team-read}, team/special: {"+trusts+"}}"), exit.OK, "Plan: 2 to create, 1 to update", "Applied.")
 }
 
 func aFailureIsRepeated(a applying) {
@@ -280,24 +251,24 @@ func aFailureIsRepeated(a applying) {
 		node.ServeHTTP(httptest.NewRecorder(), r)
 		panic(http.ErrAbortHandler) // the response is lost
 	})
-	o := broken.apply(file, "-o", "json")
-	a.has(o, exitFailed, "stopped after 1 of 4 changes: 1 failed, 1 unknown, 1 not tried",
+	o := broken.Apply(file, "-o", "json")
+	a.Has(o, exit.Failed, "stopped after 1 of 4 changes: 1 failed, 1 unknown, 1 not tried",
 		"\ndone: create role half\n", "\nunknown: create account half/a: ", "\nfailed: create account half/b: ")
 	var plan apply.Plan
-	if err := json.Unmarshal([]byte(o.stdout), &plan); err != nil || len(plan.Steps) != 4 || plan.Steps[1].Outcome != apply.Unknown {
-		a.Errorf("%v\n%s", err, o.stdout)
+	if err := json.Unmarshal([]byte(o.Stdout), &plan); err != nil || len(plan.Steps) != 4 || plan.Steps[1].Outcome != apply.Unknown {
+		a.Errorf("%v\n%s", err, o.Stdout)
 	}
-	a.has(a.apply(file), exitOK, "+ account half/b", "+ trust half/a/t", "Plan: 2 to create")
+	a.Has(a.Apply(file), exit.OK, "+ account half/b", "+ trust half/a/t", "Plan: 2 to create")
 }
 
 func noUpdateIsLost(a applying) {
 	// race runs the second file after the first has been planned.
-	race := func(first, second string) outcome {
+	race := func(first, second string) commandtest.Outcome {
 		var once sync.Once
 		return a.through(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
-			once.Do(func() { a.has(a.apply(second), exitOK, "Applied.") })
+			once.Do(func() { a.Has(a.Apply(second), exit.OK, "Applied.") })
 			node.ServeHTTP(w, r)
-		}).apply(first)
+		}).Apply(first)
 	}
 	for record, form := range map[string]string{
 		"role race":      "roles: {race: {description: %s}}",
@@ -307,17 +278,17 @@ func noUpdateIsLost(a applying) {
 	} {
 		for _, action := range []string{"create", "update"} {
 			theirs := fmt.Sprintf(form, "their-"+action)
-			a.has(race(fmt.Sprintf(form, "mine"), theirs), exitFailed, "failed: "+action+" "+record+": somebody else changed it")
-			a.apply(theirs, "--check").expect(a.T, exitOK, unchanged, "")
+			a.Has(race(fmt.Sprintf(form, "mine"), theirs), exit.Failed, "failed: "+action+" "+record+": somebody else changed it")
+			a.Apply(theirs, "--check").Expect(a.T, exit.OK, unchanged, "")
 		}
-		a.has(race(fmt.Sprintf(form, "same"), fmt.Sprintf(form, "same")), exitOK, "Applied.")
+		a.Has(race(fmt.Sprintf(form, "same"), fmt.Sprintf(form, "same")), exit.OK, "Applied.")
 	}
 }
 
 func manyAccounts(a applying) {
 	file := "x-trusts: &trusts {t: {issuer: github, claims: {repository_id: 1, ref: refs/heads/main}}}\n" + accountsFile("many", 300, "trusts: *trusts")
-	a.has(a.apply(file), exitOK, "Plan: 600 to create")
-	a.apply(file).expect(a.T, exitOK, unchanged, "")
+	a.Has(a.Apply(file), exit.OK, "Plan: 600 to create")
+	a.Apply(file).Expect(a.T, exit.OK, unchanged, "")
 }
 
 func accountsFile(namespace string, n int, keys string) string {

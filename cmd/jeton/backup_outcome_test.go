@@ -13,6 +13,10 @@ import (
 	"testing"
 
 	"jeton/admin/backup"
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 )
 
 func backupFile(t *testing.T, text string) string {
@@ -25,21 +29,21 @@ func backupFile(t *testing.T, text string) string {
 }
 
 func TestTheBackupOfANewerNodeIsSavedAndSentBack(t *testing.T) {
-	text, _, _ := strings.Cut(backupText(t), `{"sha256"`)
+	text, _, _ := strings.Cut(story.BackupText(t), `{"sha256"`)
 	text += `{"issuer":{"name":"ci"}}` + "\n"
 	text += fmt.Sprintf("{\"sha256\":\"%x\"}\n", sha256.Sum256([]byte(text)))
-	a := newAPI(t, map[string]string{"GET /_jeton/backup": text, "POST /_jeton/backup/_restore": `{"backup":{}}`})
+	a := commandtest.NewStub(t, map[string]string{"GET /_jeton/backup": text, "POST /_jeton/backup/_restore": `{"backup":{}}`})
 	path := filepath.Join(t.TempDir(), "b")
-	a.run(t, "backup", "save", "-").expect(t, exitOK, text, "")
-	a.run(t, "backup", "save", path).expect(t, exitOK, "", "saved ")
-	a.run(t, "backup", "restore", path).expect(t, exitOK, "no differences\n", "restored")
+	a.Run(t, "backup", "save", "-").Expect(t, exit.OK, text, "")
+	a.Run(t, "backup", "save", path).Expect(t, exit.OK, "", "saved ")
+	a.Run(t, "backup", "restore", path).Expect(t, exit.OK, "no differences\n", "restored")
 }
 
 func TestAFailedSaveLeavesTheExistingFile(t *testing.T) {
 	path := backupFile(t, "yesterday's")
-	a := newAPI(t, map[string]string{"GET /_jeton/backup": backupText(t)[:100]})
-	a.run(t, "backup", "save", path, "--force").expect(t, exitFailed, "", "no backup was saved")
-	if got := readFile(t, path); got != "yesterday's" {
+	a := commandtest.NewStub(t, map[string]string{"GET /_jeton/backup": story.BackupText(t)[:100]})
+	a.Run(t, "backup", "save", path, "--force").Expect(t, exit.Failed, "", "no backup was saved")
+	if got := testkit.ReadFile(t, path); got != "yesterday's" {
 		t.Errorf("%q", got)
 	}
 }
@@ -49,11 +53,11 @@ func TestAFileAboveTheLimitIsNeitherReadNorSent(t *testing.T) {
 	if err := os.Truncate(path, backup.MaxSize+1); err != nil {
 		t.Fatal(err)
 	}
-	a := newAPI(t, nil)
-	a.run(t, "backup", "restore", path, "--dry-run").expect(t, exitFailed, "", "larger than 512 MiB")
-	a.run(t, "backup", "inspect", path).expect(t, exitFailed, "", "larger than 512 MiB")
-	if len(a.requests) != 0 {
-		t.Errorf("asked %q", a.requests)
+	a := commandtest.NewStub(t, nil)
+	a.Run(t, "backup", "restore", path, "--dry-run").Expect(t, exit.Failed, "", "larger than 512 MiB")
+	a.Run(t, "backup", "inspect", path).Expect(t, exit.Failed, "", "larger than 512 MiB")
+	if len(a.Requests) != 0 {
+		t.Errorf("asked %q", a.Requests)
 	}
 }
 
@@ -63,13 +67,13 @@ func TestARestoreWithoutAResponseHasAnUnknownOutcome(t *testing.T) {
 		panic(http.ErrAbortHandler)
 	}))
 	defer server.Close()
-	jeton(t, nil, backupText(t), "backup", "restore", "-", "--id", "r1", "--url", server.URL).
-		expect(t, exitFailed, "", "the outcome is unknown: check whether the change was made before you repeat it")
+	commandtest.Jeton(t, nil, story.BackupText(t), "backup", "restore", "-", "--id", "r1", "--url", server.URL).
+		Expect(t, exit.Failed, "", "the outcome is unknown: check whether the change was made before you repeat it")
 }
 
 func TestARestoreFailsIfTheRequestedCAWasNotRestored(t *testing.T) {
-	a := newAPI(t, map[string]string{"POST /_jeton/backup/_restore": `{"id":"r1","ca":"rotation_failed"}`})
-	a.run(t, "backup", "restore", backupFile(t, backupText(t))).expect(t, exitFailed, "no differences\n", "repeat the command with --id=r1")
+	a := commandtest.NewStub(t, map[string]string{"POST /_jeton/backup/_restore": `{"id":"r1","ca":"rotation_failed"}`})
+	a.Run(t, "backup", "restore", backupFile(t, story.BackupText(t))).Expect(t, exit.Failed, "no differences\n", "repeat the command with --id=r1")
 }
 
 // A scheduled backup seals the CA's key with the bytes of its passphrase file.
@@ -83,11 +87,11 @@ func TestAPassphraseFileThatIsNotUTF8OpensAScheduledBackup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := strings.Replace(backupText(t), `{"certificate":"c"}`, string(ca), 1)
-	a := newAPI(t, map[string]string{"POST /_jeton/backup/_restore": `{"backup":{}}`})
-	jeton(t, []string{"JETON_URL=" + a.URL}, text, "backup", "restore", "-", "--passphrase-file", backupFile(t, passphrase+"\r\n")).
-		expect(t, exitOK, "no differences\n", "is not UTF-8 text")
-	if got := a.lastRequest(); !strings.Contains(got, `{"passphrase_base64":"Y2Fm6SBhdSBsYWl0LCBwbGVhc2U="}`) {
+	text := strings.Replace(story.BackupText(t), `{"certificate":"c"}`, string(ca), 1)
+	a := commandtest.NewStub(t, map[string]string{"POST /_jeton/backup/_restore": `{"backup":{}}`})
+	commandtest.Jeton(t, []string{"JETON_URL=" + a.URL}, text, "backup", "restore", "-", "--passphrase-file", backupFile(t, passphrase+"\r\n")).
+		Expect(t, exit.OK, "no differences\n", "is not UTF-8 text")
+	if got := a.LastRequest(); !strings.Contains(got, `{"passphrase_base64":"Y2Fm6SBhdSBsYWl0LCBwbGVhc2U="}`) {
 		t.Errorf("asked %s", got)
 	}
 }

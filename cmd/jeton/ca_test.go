@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 )
 
@@ -44,11 +46,11 @@ func caAt(stage, current string, more ...string) string {
 	return `{"certificate":"","cas":[{"role":"current","fingerprint":"` + current + `","expires":"2046-01-02T03:04:05Z"}],"stage":"` + stage + `","nodes":[` + nodes + `]}`
 }
 
-func rotating(t *testing.T, stages []string, args ...string) (outcome, []string) {
+func rotating(t *testing.T, stages []string, args ...string) (commandtest.Outcome, []string) {
 	t.Helper()
 	cluster := &caStages{stages: stages}
 	server := testkit.Serve(t, cluster)
-	o := jeton(t, []string{"JETON_URL=" + server.URL, "JETON_USER=u", "JETON_PASSWORD=p"}, "", append([]string{"ca", "rotate"}, args...)...)
+	o := commandtest.Jeton(t, []string{"JETON_URL=" + server.URL, "JETON_USER=u", "JETON_PASSWORD=p"}, "", append([]string{"ca", "rotate"}, args...)...)
 	return o, cluster.asked
 }
 
@@ -60,7 +62,7 @@ func TestCARotateWaitsAndPrintsItsProgress(t *testing.T) {
 			caAt("trusting", "old", "does not answer: start it"), caAt("trusting", "old", "does not answer: start it"),
 			caAt("renewing", "new"), caAt("idle", "new"),
 		})
-		o.expect(t, exitOK, "the cluster's CA is now new; give clients and gateways its certificate, from `jeton ca cert`, and reload the gateways\n", ""+
+		o.Expect(t, exit.OK, "the cluster's CA is now new; give clients and gateways its certificate, from `jeton ca cert`, and reload the gateways\n", ""+
 			"waiting until every node trusts the next CA\n  node1 does not answer: start it\nwaiting until every node has a certificate from the new CA\n")
 		if len(asked) != 1 || asked[0] != "" {
 			t.Errorf("asked %q", asked)
@@ -72,12 +74,12 @@ func TestCARotateCanOnlyPrepare(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		o, asked := rotating(t, []string{caAt("idle", "old"), caAt("prepared", "old", "does not trust it yet"), caAt("prepared", "old")}, "--prepare")
-		o.expect(t, exitOK, "every node trusts the next CA; give clients and gateways the certificates from `jeton ca cert`, reload the gateways, then continue with `jeton ca rotate`\n", "node1 does not trust it yet")
+		o.Expect(t, exit.OK, "every node trusts the next CA; give clients and gateways the certificates from `jeton ca cert`, reload the gateways, then continue with `jeton ca rotate`\n", "node1 does not trust it yet")
 		if len(asked) != 1 || strings.TrimSpace(asked[0]) != `{"prepare":true}` {
 			t.Errorf("asked %q", asked)
 		}
 		o, _ = rotating(t, []string{caAt("renewing", "new")}, "--prepare")
-		o.expect(t, exitFailed, "", "another rotation is in progress")
+		o.Expect(t, exit.Failed, "", "another rotation is in progress")
 	})
 }
 
@@ -85,35 +87,35 @@ func TestCARotateStopsWaitingAfterItsTimeout(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		o, _ := rotating(t, []string{caAt("trusting", "old"), caAt("trusting", "old")}, "--timeout", "50ms")
-		o.expect(t, exitFailed, "", "continues by itself: `jeton ca status` shows what it waits for")
+		o.Expect(t, exit.Failed, "", "continues by itself: `jeton ca status` shows what it waits for")
 	})
 }
 
 func TestTheStatusOfTheCAIsATableOrJSON(t *testing.T) {
 	view := caAt("trusting", "0123456789abcdef0123", "does not answer")
-	a := newAPI(t, map[string]string{"GET /_jeton/ca": view})
-	a.run(t, "ca", "status").expect(t, exitOK, ""+
+	a := commandtest.NewStub(t, map[string]string{"GET /_jeton/ca": view})
+	a.Run(t, "ca", "status").Expect(t, exit.OK, ""+
 		"CA       FINGERPRINT           EXPIRES\n"+
 		"current  0123456789abcdef0123  2046-01-02\n"+
 		"\nstage: trusting\n\n"+
 		"NODE   ISSUER  EXPIRES  WAITING FOR\n"+
 		"node1  -       -        does not answer\n", "")
-	o := a.run(t, "ca", "status", "-o", "json")
-	if !strings.Contains(o.stdout, `"stage": "trusting"`) || !strings.Contains(o.stdout, `"waits_for": "does not answer"`) {
-		t.Error(o.stdout)
+	o := a.Run(t, "ca", "status", "-o", "json")
+	if !strings.Contains(o.Stdout, `"stage": "trusting"`) || !strings.Contains(o.Stdout, `"waits_for": "does not answer"`) {
+		t.Error(o.Stdout)
 	}
 }
 
 func TestTheCACertificateNeedsNoCredentials(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
-		certificate := o.must("ca", "cert")
-		anonymous := slices.DeleteFunc(slices.Clone(o.env), func(variable string) bool { return strings.HasPrefix(variable, "JETON_PASSWORD=") })
-		jeton(t, anonymous, "", "ca", "cert").expect(t, exitOK, certificate, "")
-		jeton(t, anonymous, "", "ca", "cert", "--token", "expired").expect(t, exitOK, certificate, "")
-		jeton(t, anonymous, "", "ca", "cert", "--token", "expired", "-o", "json").expect(t, exitFailed, "", "check the credentials")
-		jeton(t, append(anonymous, "JETON_USER=elastic", "JETON_PASSWORD="), "", "ca", "cert").expect(t, exitOK, certificate, "")
-		jeton(t, anonymous, "", "ca", "status").expect(t, exitFailed, "", "missing authentication credentials")
+		o := commandtest.NewOperator(t)
+		certificate := o.Must("ca", "cert")
+		anonymous := slices.DeleteFunc(slices.Clone(o.Env), func(variable string) bool { return strings.HasPrefix(variable, "JETON_PASSWORD=") })
+		commandtest.Jeton(t, anonymous, "", "ca", "cert").Expect(t, exit.OK, certificate, "")
+		commandtest.Jeton(t, anonymous, "", "ca", "cert", "--token", "expired").Expect(t, exit.OK, certificate, "")
+		commandtest.Jeton(t, anonymous, "", "ca", "cert", "--token", "expired", "-o", "json").Expect(t, exit.Failed, "", "check the credentials")
+		commandtest.Jeton(t, append(anonymous, "JETON_USER=elastic", "JETON_PASSWORD="), "", "ca", "cert").Expect(t, exit.OK, certificate, "")
+		commandtest.Jeton(t, anonymous, "", "ca", "status").Expect(t, exit.Failed, "", "missing authentication credentials")
 	})
 }

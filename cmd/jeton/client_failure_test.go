@@ -9,6 +9,9 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 )
 
@@ -18,12 +21,12 @@ func TestAFailureThroughAProxyNamesTheProxy(t *testing.T) {
 	defer refusing.Close()
 	for _, scheme := range []string{"http", "https"} {
 		for _, proxy := range []string{"127.0.0.1:1", refusing.Listener.Addr().String()} {
-			cmd := command(t, "node", "list", "--url", scheme+"://jeton.invalid:9200") // a process reads its proxy once
+			cmd := programtest.Command(t, "node", "list", "--url", scheme+"://jeton.invalid:9200") // a process reads its proxy once
 			cmd.Env = append(cmd.Env, scheme+"_proxy=http://kim:hunter2@"+proxy)
-			o := finish(t, cmd)
-			o.expect(t, exitFailed, "", "through the proxy http://"+proxy+" ("+scheme+"_proxy)")
-			if strings.Contains(o.stderr, "hunter2") || strings.Contains(o.stderr, "jeton start") {
-				t.Error(o.stderr)
+			o := programtest.Finish(t, cmd)
+			o.Expect(t, exit.Failed, "", "through the proxy http://"+proxy+" ("+scheme+"_proxy)")
+			if strings.Contains(o.Stderr, "hunter2") || strings.Contains(o.Stderr, "jeton start") {
+				t.Error(o.Stderr)
 			}
 		}
 	}
@@ -32,15 +35,15 @@ func TestAFailureThroughAProxyNamesTheProxy(t *testing.T) {
 func TestAChangeWithoutAConfirmationIsNoSuccess(t *testing.T) {
 	hangsUp := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer hangsUp.Close()
-	jeton(t, nil, "", "token", "revoke", "apps/ci", "build", "--url", hangsUp.URL).expect(t, exitFailed, "", "the outcome is unknown")
+	commandtest.Jeton(t, nil, "", "token", "revoke", "apps/ci", "build", "--url", hangsUp.URL).Expect(t, exit.Failed, "", "the outcome is unknown")
 	for response, want := range map[string]string{"504 <html>": "the outcome is unknown", "<html>Please sign in": "is it a Jeton node?"} {
-		a := newAPI(t, map[string]string{"DELETE /_security/user/kim": response})
-		a.run(t, "user", "delete", "kim").expect(t, exitFailed, "", want)
+		a := commandtest.NewStub(t, map[string]string{"DELETE /_security/user/kim": response})
+		a.Run(t, "user", "delete", "kim").Expect(t, exit.Failed, "", want)
 	}
-	overtaken := newAPI(t, map[string]string{"GET /_security/role/r": "404 {}", "PUT /_security/role/r": `{"role":{"created":false}}`})
-	overtaken.run(t, "role", "create", "r").expect(t, exitFailed, "", "another request created the same name")
-	unreachable := newAPI(t, map[string]string{"GET /_jeton/nodes": `{"nodes":[{"name":"node0","http_address":"127.0.0.1:1"}]}`})
-	unreachable.run(t, "token", "inspect", "apps/ci", "--all-nodes").expect(t, exitFailed, "", "no node answered")
+	overtaken := commandtest.NewStub(t, map[string]string{"GET /_security/role/r": "404 {}", "PUT /_security/role/r": `{"role":{"created":false}}`})
+	overtaken.Run(t, "role", "create", "r").Expect(t, exit.Failed, "", "another request created the same name")
+	unreachable := commandtest.NewStub(t, map[string]string{"GET /_jeton/nodes": `{"nodes":[{"name":"node0","http_address":"127.0.0.1:1"}]}`})
+	unreachable.Run(t, "token", "inspect", "apps/ci", "--all-nodes").Expect(t, exit.Failed, "", "no node answered")
 }
 
 // The kernel accepts connections for a stopped process, and nothing reads them.
@@ -48,8 +51,8 @@ func TestAFrozenFirstNodeIsPassedOver(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		frozen := testkit.Listen(t, "127.0.0.1:0")
-		a := newAPI(t, map[string]string{"DELETE " + credentialURL + "/token/t": `{"found":true}`})
-		a.run(t, "token", "revoke", "elastic/fleet-server", "t", "--url", "http://"+frozen.Addr().String()+","+a.URL).expect(t, exitOK, "elastic/fleet-server/t was revoked\n", "")
+		a := commandtest.NewStub(t, map[string]string{"DELETE " + story.Credentials + "/token/t": `{"found":true}`})
+		a.Run(t, "token", "revoke", "elastic/fleet-server", "t", "--url", "http://"+frozen.Addr().String()+","+a.URL).Expect(t, exit.OK, "elastic/fleet-server/t was revoked\n", "")
 	})
 }
 
@@ -61,10 +64,10 @@ func (fullDisk) Write([]byte) (int, error) { return 0, syscall.ENOSPC }
 func TestOutputThatCannotBeWrittenIsAFailure(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
+		o := commandtest.NewOperator(t)
 		toFullDisk := func(args ...string) string {
 			var stderr strings.Builder
-			if code := commandtest.Run(t, append([]string{"jeton"}, args...), io.MultiReader(), fullDisk{}, &stderr, o.env); code == exitOK || code == exitUsage {
+			if code := commandtest.Run(t, append([]string{"jeton"}, args...), io.MultiReader(), fullDisk{}, &stderr, o.Env); code == exit.OK || code == exit.Usage {
 				t.Errorf("%v: exit code %d: %s", args, code, &stderr)
 			}
 			return stderr.String()
@@ -75,10 +78,10 @@ func TestOutputThatCannotBeWrittenIsAFailure(t *testing.T) {
 		if said := toFullDisk("account", "create", "apps/ci"); !strings.Contains(said, "apps/ci was created, but") {
 			t.Error(said)
 		}
-		o.paste(toFullDisk("token", "create", "apps/ci"))
+		o.Paste(toFullDisk("token", "create", "apps/ci"))
 
 		config := t.TempDir()
 		toFullDisk("service-tokens", "create", "elastic/kibana", "lost", "--config", config, "-E", "xpack.security.authc.service_token_hashing.algorithm=pbkdf2_1000")
-		o.run("service-tokens", "list", "--config", config).expect(t, exitOK, "", "")
+		o.Jeton("service-tokens", "list", "--config", config).Expect(t, exit.OK, "", "")
 	})
 }

@@ -10,44 +10,46 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 )
 
 func TestAWrongAddressIsNamed(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
-		clusterPort, website := o.node.TransportAddress(), testkit.Serve(t, http.NotFoundHandler()).URL
+		o := commandtest.NewOperator(t)
+		clusterPort, website := o.Node.TransportAddress(), testkit.Serve(t, http.NotFoundHandler()).URL
 		for address, want := range map[string]string{
 			"http://" + clusterPort:   "cluster port",
 			"https://" + clusterPort:  "cluster port",
 			"https://127.0.0.1":       "the address has no port",
 			website:                   "does not respond like a Jeton node",
-			o.node.URL() + "/console": "remove the path /console",
+			o.Node.URL() + "/console": "remove the path /console",
 		} {
-			o.run("account", "list", "--url", address).expect(t, exitFailed, "", want)
+			o.Jeton("account", "list", "--url", address).Expect(t, exit.Failed, "", want)
 		}
-		o.run("token", "revoke", "shop/web", "a", "--url", "http://"+clusterPort).expect(t, exitFailed, "", "the outcome is unknown")
-		o.run("token", "revoke", "shop/web", "a", "--url", "http://"+clusterPort).expect(t, exitFailed, "", "cluster port")
-		o.run("account", "list", "--url", `"`+o.node.URL()+`"`).expect(t, exitUsage, "", "remove the quotes")
-		o.run("reset-password", "-b", "-u", "elastic", "--config", t.TempDir(), "--timeout", "1s").expect(t, exitFailed, "", "unset JETON_URL")
+		o.Jeton("token", "revoke", "shop/web", "a", "--url", "http://"+clusterPort).Expect(t, exit.Failed, "", "the outcome is unknown")
+		o.Jeton("token", "revoke", "shop/web", "a", "--url", "http://"+clusterPort).Expect(t, exit.Failed, "", "cluster port")
+		o.Jeton("account", "list", "--url", `"`+o.Node.URL()+`"`).Expect(t, exit.Usage, "", "remove the quotes")
+		o.Jeton("reset-password", "-b", "-u", "elastic", "--config", t.TempDir(), "--timeout", "1s").Expect(t, exit.Failed, "", "unset JETON_URL")
 
 		enrolled := t.TempDir()
-		if err := os.WriteFile(filepath.Join(enrolled, "url"), []byte("# nodes\n'"+o.node.URL()+"'\n"), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(enrolled, "url"), []byte("# nodes\n'"+o.Node.URL()+"'\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		o.run("token", "renew", "--identity", enrolled).expect(t, exitFailed, "", "line 2: remove the quotes")
+		o.Jeton("token", "renew", "--identity", enrolled).Expect(t, exit.Failed, "", "line 2: remove the quotes")
 	})
 }
 
 func TestARefusalSaysWhoLacksWhat(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		admin := newOperator(t)
-		admin.must("role", "create", "team", "--manage", "shop/*")
-		admin.must("user", "create", "ann", "--role", "team", "--role", "typo")
-		admin.must("account", "create", "shop/web")
-		web := strings.TrimSpace(admin.must("token", "create", "shop/web/a"))
+		admin := commandtest.NewOperator(t)
+		admin.Must("role", "create", "team", "--manage", "shop/*")
+		admin.Must("user", "create", "ann", "--role", "team", "--role", "typo")
+		admin.Must("account", "create", "shop/web")
+		web := strings.TrimSpace(admin.Must("token", "create", "shop/web/a"))
 		const asAnn = " --user ann --password-file -"
 		for line, want := range map[string]string{
 			"user list" + asAnn:                           "jeton: ann (roles: team; undefined roles: typo) lacks the cluster privilege read_security or manage_security: ask an administrator",
@@ -59,7 +61,7 @@ func TestARefusalSaysWhoLacksWhat(t *testing.T) {
 			"whoami --user ann":                           "the password in JETON_PASSWORD is not that of the user ann",
 			"whoami --token " + os.DevNull:                "--token has the name of a file",
 		} {
-			admin.run(strings.Fields(line)...).expect(t, exitFailed, "", want)
+			admin.Jeton(strings.Fields(line)...).Expect(t, exit.Failed, "", want)
 		}
 	})
 }
@@ -67,20 +69,20 @@ func TestARefusalSaysWhoLacksWhat(t *testing.T) {
 func TestAnEnrollmentStringInPlaceOfATokenPointsToEnroll(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
-		o.must("account", "create", "shop/web")
-		enrollment, file := o.must("token", "create", "shop/web/a", "--enroll"), filepath.Join(t.TempDir(), "web.token")
+		o := commandtest.NewOperator(t)
+		o.Must("account", "create", "shop/web")
+		enrollment, file := o.Must("token", "create", "shop/web/a", "--enroll"), filepath.Join(t.TempDir(), "web.token")
 		if err := os.WriteFile(file, []byte(enrollment), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		const want, guard, proxy = "give it to 'jeton enroll DIRECTORY'", "guard shop/web --listen 0", "proxy shop/orders=8001"
-		for command, code := range map[string]int{"whoami": exitFailed, guard: exitFailed, proxy: exitUsage, "login": exitUsage, "token renew": exitFailed} {
-			o.run(append(strings.Fields(command), "--token-file", file)...).expect(t, code, "", want)
+		for command, code := range map[string]int{"whoami": exit.Failed, guard: exit.Failed, proxy: exit.Usage, "login": exit.Usage, "token renew": exit.Failed} {
+			o.Jeton(append(strings.Fields(command), "--token-file", file)...).Expect(t, code, "", want)
 		}
-		o.run("login", "shop/web", "--jwt-file", file).expect(t, exitFailed, "", want)
-		o.env = append(o.env[:2:2], "JETON_TOKEN="+enrollment)
-		for command, code := range map[string]int{"whoami": exitFailed, guard: exitFailed, proxy: exitUsage} {
-			o.run(strings.Fields(command)...).expect(t, code, "", want)
+		o.Jeton("login", "shop/web", "--jwt-file", file).Expect(t, exit.Failed, "", want)
+		o.Env = append(o.Env[:2:2], "JETON_TOKEN="+enrollment)
+		for command, code := range map[string]int{"whoami": exit.Failed, guard: exit.Failed, proxy: exit.Usage} {
+			o.Jeton(strings.Fields(command)...).Expect(t, code, "", want)
 		}
 	})
 }
@@ -102,19 +104,19 @@ func TestAListWaitsOnlyWhileTheNodeSends(t *testing.T) {
 				fmt.Fprint(w, "}")
 			})).URL
 		}
-		a := newAPI(t, nil)
-		if slow := a.run(t, "role", "list", "--url", sendingEvery(50*time.Second)); slow.code != exitOK {
-			t.Error(slow.stderr)
+		a := commandtest.NewStub(t, nil)
+		if slow := a.Run(t, "role", "list", "--url", sendingEvery(50*time.Second)); slow.Code != exit.OK {
+			t.Error(slow.Stderr)
 		}
 		frozen := "http://" + testkit.Listen(t, "127.0.0.1:0").Addr().String()
 		for address, want := range map[string]string{frozen: "did not answer in time", sendingEvery(time.Hour): "was cut off: the node sent nothing"} {
 			began := time.Now()
-			a.run(t, "role", "list", "--url", address).expect(t, exitFailed, "", want)
+			a.Run(t, "role", "list", "--url", address).Expect(t, exit.Failed, "", want)
 			if waited := time.Since(began); waited > time.Minute+time.Second {
 				t.Errorf("%s: waited %v", want, waited)
 			}
 		}
-		a.run(t, "token", "revoke", "shop/web", "a", "--url", frozen).expect(t, exitFailed, "", "the outcome is unknown")
+		a.Run(t, "token", "revoke", "shop/web", "a", "--url", frozen).Expect(t, exit.Failed, "", "the outcome is unknown")
 	})
 }
 
@@ -126,8 +128,8 @@ func TestARestoreAndAVerificationOutlastAMinuteOfSilence(t *testing.T) {
 			time.Sleep(90 * time.Second)
 			fmt.Fprint(w, `{"verified":true}`)
 		})).URL
-		for _, line := range []string{"node verify", "backup restore " + goldenReleases + "66b49c23/plain.backup"} {
-			if got := newAPI(t, nil).run(t, strings.Fields(line+" --url "+slow)...); got.code != exitOK {
+		for _, line := range []string{"node verify", "backup restore ../../node/testdata/releases/66b49c23/plain.backup"} {
+			if got := commandtest.NewStub(t, nil).Run(t, strings.Fields(line+" --url "+slow)...); got.Code != exit.OK {
 				t.Errorf("%s: %+v", line, got)
 			}
 		}
@@ -136,13 +138,13 @@ func TestARestoreAndAVerificationOutlastAMinuteOfSilence(t *testing.T) {
 
 func TestEmptyInputSaysWhatToDo(t *testing.T) {
 	t.Parallel()
-	jeton(t, nil, "", "whoami", "--url", newAPI(t, nil).URL, "--token-file", "-").expect(t, exitFailed, "", "stdin is empty: pipe")
+	commandtest.Jeton(t, nil, "", "whoami", "--url", commandtest.NewStub(t, nil).URL, "--token-file", "-").Expect(t, exit.Failed, "", "stdin is empty: pipe")
 }
 
 func TestAnErrorOfTheSystemSaysWhatToDo(t *testing.T) {
 	t.Parallel()
-	a, dir := newAPI(t, nil), t.TempDir()
-	a.run(t, "whoami", "--token-file", filepath.Join(dir, "absent")).expect(t, exitFailed, "", "; check the path")
-	a.run(t, "whoami", "--cacert", dir).expect(t, exitFailed, "", "; name a file")
-	a.run(t, "guard", "shop/web", "--token", "t", "--listen", a.Listener.Addr().String()).expect(t, exitFailed, "", "choose a different port")
+	a, dir := commandtest.NewStub(t, nil), t.TempDir()
+	a.Run(t, "whoami", "--token-file", filepath.Join(dir, "absent")).Expect(t, exit.Failed, "", "; check the path")
+	a.Run(t, "whoami", "--cacert", dir).Expect(t, exit.Failed, "", "; name a file")
+	a.Run(t, "guard", "shop/web", "--token", "t", "--listen", a.Listener.Addr().String()).Expect(t, exit.Failed, "", "choose a different port")
 }

@@ -5,6 +5,9 @@ package main
 import (
 	"net"
 	"testing"
+
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 )
 
 func TestARevocationWhoseHandshakeIsShedSaysWhatToDo(t *testing.T) {
@@ -19,6 +22,6 @@ func TestARevocationWhoseHandshakeIsShedSaysWhatToDo(t *testing.T) {
 			_ = conn.Close()
 		}
 	}()
-	newAPI(t, nil).run(t, "token", "revoke", "shop/web", "ci", "--url", "https://"+listener.Addr().String()).
-		expect(t, exitFailed, "", "may be overloaded, so repeat the command, or give all nodes with --url")
+	commandtest.NewStub(t, nil).Run(t, "token", "revoke", "shop/web", "ci", "--url", "https://"+listener.Addr().String()).
+		Expect(t, exit.Failed, "", "may be overloaded, so repeat the command, or give all nodes with --url")
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 )
 
 // newESHome leaves the test in an empty directory. It returns an environment with ES_HOME, and
@@ -26,16 +28,16 @@ func newESHome(t *testing.T) (env []string, config string) {
 
 func TestTheToolsFallBackToESHome(t *testing.T) {
 	env, config := newESHome(t)
-	if o := jeton(t, env, "", "service-tokens", "create", "elastic/fleet-server", "my-token", cheap); o.code != exitOK || o.stderr != "" {
+	if o := commandtest.Jeton(t, env, "", "service-tokens", "create", "elastic/fleet-server", "my-token", cheap); o.Code != exit.OK || o.Stderr != "" {
 		t.Fatalf("%+v", o)
 	}
-	jeton(t, env, "", "users", "useradd", "ann", "-p", "anns-password").expect(t, exitOK, "", "")
-	jeton(t, nil, "", "service-tokens", "list", "--config", config).expect(t, exitOK, "elastic/fleet-server/my-token\n", "")
-	jeton(t, nil, "", "users", "list", "--config", config).expect(t, exitOK, "ann            : -\n", "")
+	commandtest.Jeton(t, env, "", "users", "useradd", "ann", "-p", "anns-password").Expect(t, exit.OK, "", "")
+	commandtest.Jeton(t, nil, "", "service-tokens", "list", "--config", config).Expect(t, exit.OK, "elastic/fleet-server/my-token\n", "")
+	commandtest.Jeton(t, nil, "", "users", "list", "--config", config).Expect(t, exit.OK, "ann            : -\n", "")
 
 	if !cli.Exists("/etc/jeton") { // under these names, the tools would prefer that directory
-		called(t, "bin/elasticsearch-service-tokens", env, "", "list").expect(t, exitOK, "elastic/fleet-server/my-token\n", "")
-		called(t, "bin/elasticsearch-users", env, "", "list").expect(t, exitOK, "ann            : -\n", "")
+		commandtest.CalledAs(t, "bin/elasticsearch-service-tokens", env, "", "list").Expect(t, exit.OK, "elastic/fleet-server/my-token\n", "")
+		commandtest.CalledAs(t, "bin/elasticsearch-users", env, "", "list").Expect(t, exit.OK, "ann            : -\n", "")
 	}
 }
 
@@ -43,28 +45,28 @@ func TestAPasswordIsResetThroughESHome(t *testing.T) {
 	env, config := newESHome(t)
 	n := newResetNode(t, accepted)
 	n.dir = config
-	o := jeton(t, env, "", "reset-password", "-u", "elastic", "-b", "-v", "--url", n.URL)
-	o.expect(t, exitOK, "New value: "+n.set+"\n", "the temporary user is in ["+config+"]")
+	o := commandtest.Jeton(t, env, "", "reset-password", "-u", "elastic", "-b", "-v", "--url", n.URL)
+	o.Expect(t, exit.OK, "New value: "+n.set+"\n", "the temporary user is in ["+config+"]")
 }
 
 func TestEveryOtherConfigDirectoryWinsOverESHome(t *testing.T) {
 	env, _ := newESHome(t)
-	uses := func(dir string, o outcome) {
+	uses := func(dir string, o commandtest.Outcome) {
 		t.Helper()
-		o.expect(t, exitOK, "", "The service tokens are in ["+filepath.Join(dir, "service_tokens")+"]")
+		o.Expect(t, exit.OK, "", "The service tokens are in ["+filepath.Join(dir, "service_tokens")+"]")
 	}
 	other := t.TempDir()
-	uses(other, jeton(t, env, "", "service-tokens", "list", "-v", "--config", other))
+	uses(other, commandtest.Jeton(t, env, "", "service-tokens", "list", "-v", "--config", other))
 	for _, variable := range []string{"JETON_PATH_CONF=", "ES_PATH_CONF="} {
-		uses(other, jeton(t, append(env, variable+other), "", "service-tokens", "list", "-v"))
-		jeton(t, append(env, variable+"mistyped"), "", "service-tokens", "list").expect(t, exitIO, "", "mistyped")
+		uses(other, commandtest.Jeton(t, append(env, variable+other), "", "service-tokens", "list", "-v"))
+		commandtest.Jeton(t, append(env, variable+"mistyped"), "", "service-tokens", "list").Expect(t, exit.IO, "", "mistyped")
 	}
 
 	if err := os.Mkdir("config", 0o700); err != nil {
 		t.Fatal(err)
 	}
-	uses("config", jeton(t, env, "", "service-tokens", "list", "-v"))
-	uses("config", called(t, "elasticsearch-service-tokens", env, "", "list", "-v"))
+	uses("config", commandtest.Jeton(t, env, "", "service-tokens", "list", "-v"))
+	uses("config", commandtest.CalledAs(t, "elasticsearch-service-tokens", env, "", "list", "-v"))
 }
 
 // ES_HOME may belong to an Elasticsearch on the same machine.
@@ -73,11 +75,11 @@ func TestAToolWarnsOfAnESHomeWithoutJetonsSettings(t *testing.T) {
 	if err := os.Remove(filepath.Join(config, "jeton.yml")); err != nil {
 		t.Fatal(err)
 	}
-	jeton(t, env, "", "service-tokens", "list").expect(t, exitOK, "", "WARNING: using "+config+" from ES_HOME, which has no jeton.yml")
-	jeton(t, env, "", "service-tokens", "list", "--silent").expect(t, exitOK, "", "")
+	commandtest.Jeton(t, env, "", "service-tokens", "list").Expect(t, exit.OK, "", "WARNING: using "+config+" from ES_HOME, which has no jeton.yml")
+	commandtest.Jeton(t, env, "", "service-tokens", "list", "--silent").Expect(t, exit.OK, "", "")
 
 	if err := os.Remove(config); err != nil {
 		t.Fatal(err)
 	}
-	jeton(t, env, "", "service-tokens", "list").expect(t, exitIO, "", config)
+	commandtest.Jeton(t, env, "", "service-tokens", "list").Expect(t, exit.IO, "", config)
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/fsm"
 	"jeton/internal/testing/testkit"
 )
@@ -18,25 +20,25 @@ import (
 func TestADeletedServiceReturnsFromABackupWhileALeakedTokenStaysRevoked(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w := newOwner(newOperator(t), "shop/web", "shop/leaky", "shop/gone", "billing/api")
-		w.must("service", "create", "shop/orders", "--rule", "shop: accounts=shop/*", "--public", "/healthz")
+		w := commandtest.NewOperator(t).WithAccounts("shop/web", "shop/leaky", "shop/gone", "billing/api")
+		w.Must("service", "create", "shop/orders", "--rule", "shop: accounts=shop/*", "--public", "/healthz")
 		file := filepath.Join(t.TempDir(), "monday.backup")
-		w.must("backup", "save", file, "--passphrase-file", savedAs(t, "a long passphrase"))
-		live, liveJSON := w.must("export", "shop"), w.must("export", "-o", "json")
+		w.Must("backup", "save", file, "--passphrase-file", testkit.TempFile(t, "a long passphrase"))
+		live, liveJSON := w.Must("export", "shop"), w.Must("export", "-o", "json")
 
-		w.must("token", "revoke", "shop/leaky/t")
-		w.must("service", "delete", "shop/orders")
-		w.must("account", "delete", "shop/gone", "--force")
-		w.prints(w.do("backup restore --dry-run", file), exitOK, "jeton export --from-backup")
+		w.Must("token", "revoke", "shop/leaky/t")
+		w.Must("service", "delete", "shop/orders")
+		w.Must("account", "delete", "shop/gone", "--force")
+		w.Prints(w.Do("backup restore --dry-run", file), exit.OK, "jeton export --from-backup")
 
-		jeton(t, nil, "", "export", "--from-backup", file, "-o", "json").expect(t, exitOK, liveJSON, "keep only")
-		jeton(t, nil, "", "export", "--from-backup", file, "mall").expect(t, exitFailed, "", "in the backup")
-		exported := jeton(t, nil, "", "export", "--from-backup", file, "shop")
-		exported.expect(t, exitOK, live, "keep only")
-		w.prints(w.apply(exported.stdout), exitOK, "Applied")
-		w.calls("shop/web", "GET /", http.StatusOK)
-		w.calls("shop/leaky", "GET /", http.StatusUnauthorized)
-		w.calls("shop/gone", "GET /", http.StatusUnauthorized)
+		commandtest.Jeton(t, nil, "", "export", "--from-backup", file, "-o", "json").Expect(t, exit.OK, liveJSON, "keep only")
+		commandtest.Jeton(t, nil, "", "export", "--from-backup", file, "mall").Expect(t, exit.Failed, "", "in the backup")
+		exported := commandtest.Jeton(t, nil, "", "export", "--from-backup", file, "shop")
+		exported.Expect(t, exit.OK, live, "keep only")
+		w.Prints(w.Apply(exported.Stdout), exit.OK, "Applied")
+		w.Calls("shop/web", "GET /", http.StatusOK)
+		w.Calls("shop/leaky", "GET /", http.StatusUnauthorized)
+		w.Calls("shop/gone", "GET /", http.StatusUnauthorized)
 	})
 }
 
@@ -51,10 +53,10 @@ func TestTheBackupsOfEveryReleaseExportWhatARestoredClusterDoes(t *testing.T) {
 	for _, file := range files {
 		t.Run(strings.TrimPrefix(file, goldenReleases), func(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) {
-				o := newOperator(t)
-				o.must("backup", "restore", file)
-				o.env = append(o.env[:2:2], "JETON_PASSWORD=golden-elastic")
-				jeton(t, nil, "", "export", "--from-backup", file).expect(t, exitOK, o.must("export"), "keep only")
+				o := commandtest.NewOperator(t)
+				o.Must("backup", "restore", file)
+				o.Env = append(o.Env[:2:2], "JETON_PASSWORD=golden-elastic")
+				commandtest.Jeton(t, nil, "", "export", "--from-backup", file).Expect(t, exit.OK, o.Must("export"), "keep only")
 			})
 		})
 	}
@@ -72,7 +74,7 @@ func TestNothingIsExportedFromABackupThatCannotBeReadInFull(t *testing.T) {
 		"cut short":     string(records),
 		"upgrade jeton": fmt.Sprintf("%s{\"sha256\":\"%x\"}\n", newer, sha256.Sum256(newer)),
 	} {
-		jeton(t, nil, text, "export", "--from-backup", "-").expect(t, exitFailed, "", problem)
+		commandtest.Jeton(t, nil, text, "export", "--from-backup", "-").Expect(t, exit.Failed, "", problem)
 	}
-	jeton(t, nil, "", "export", "--from-backup", "").expect(t, exitUsage, "", "--from-backup is empty")
+	commandtest.Jeton(t, nil, "", "export", "--from-backup", "").Expect(t, exit.Usage, "", "--from-backup is empty")
 }

@@ -9,6 +9,12 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 )
 
 // mountFiles makes each file a mount point, as `docker run -v ./users:/etc/jeton/users` does.
@@ -16,7 +22,7 @@ func mountFiles(t *testing.T, dir string, files ...string) {
 	t.Helper()
 	for _, file := range files {
 		path := filepath.Join(dir, file)
-		writeFile(t, path, "")
+		testkit.WriteFile(t, path, "")
 		err := syscall.Mount(path, path, "", syscall.MS_BIND, "")
 		if errors.Is(err, syscall.EPERM) {
 			t.Skip("nothing can be mounted here: run this as root")
@@ -31,31 +37,31 @@ func mountFiles(t *testing.T, dir string, files ...string) {
 func TestCommandsEditFilesThatAreMountPoints(t *testing.T) {
 	u := newUserTool(t)
 	mountFiles(t, u.dir, "users", "users_roles", "service_tokens", "backup", "join_secret")
-	u.run("useradd", "jane", "-p", "first-password", "-r", "superuser").expect(t, exitOK, "", "")
-	u.run("useradd", "joe", "-p", "first-password", "-r", "superuser").expect(t, exitOK, "", "")
-	u.run("passwd", "jane", "-p", "another-password").expect(t, exitOK, "", "")
+	u.run("useradd", "jane", "-p", "first-password", "-r", "superuser").Expect(t, exit.OK, "", "")
+	u.run("useradd", "joe", "-p", "first-password", "-r", "superuser").Expect(t, exit.OK, "", "")
+	u.run("passwd", "jane", "-p", "another-password").Expect(t, exit.OK, "", "")
 	u.expectPassword("jane", "another-password")
-	u.run("userdel", "jane").expect(t, exitOK, "", "")
-	u.run("list").expect(t, exitOK, "joe            : superuser\n", "")
+	u.run("userdel", "jane").Expect(t, exit.OK, "", "")
+	u.run("list").Expect(t, exit.OK, "joe            : superuser\n", "")
 
-	tokens := func(args ...string) outcome {
-		return jeton(t, nil, "", append([]string{"service-tokens", "--config", u.dir}, args...)...)
+	tokens := func(args ...string) commandtest.Outcome {
+		return commandtest.Jeton(t, nil, "", append([]string{"service-tokens", "--config", u.dir}, args...)...)
 	}
 	for _, name := range []string{"first", "second"} {
-		if o := tokens("create", "elastic/kibana", name); o.code != exitOK || o.stderr != "" {
+		if o := tokens("create", "elastic/kibana", name); o.Code != exit.OK || o.Stderr != "" {
 			t.Errorf("%+v", o)
 		}
 	}
-	tokens("delete", "elastic/kibana", "first").expect(t, exitOK, "", "")
-	tokens("list").expect(t, exitOK, "elastic/kibana/second\n", "")
+	tokens("delete", "elastic/kibana", "first").Expect(t, exit.OK, "", "")
+	tokens("list").Expect(t, exit.OK, "elastic/kibana/second\n", "")
 
-	text := backupText(t)
-	a := newAPI(t, map[string]string{"GET /_jeton/backup": text})
-	a.run(t, "backup", "save", u.path("backup"), "--force").expect(t, exitOK, "", "saved ")
-	if saved := readFile(t, u.path("backup")); saved != text {
+	text := story.BackupText(t)
+	a := commandtest.NewStub(t, map[string]string{"GET /_jeton/backup": text})
+	a.Run(t, "backup", "save", u.path("backup"), "--force").Expect(t, exit.OK, "", "saved ")
+	if saved := testkit.ReadFile(t, u.path("backup")); saved != text {
 		t.Errorf("%d bytes of %d", len(saved), len(text))
 	}
-	jeton(t, nil, "", "join-secret", u.path("join_secret")).expect(t, exitOK, "", "")
+	commandtest.Jeton(t, nil, "", "join-secret", u.path("join_secret")).Expect(t, exit.OK, "", "")
 	if made := joinSecretIn(t, u.path("join_secret")); len(made) < minJoinSecret {
 		t.Errorf("a join secret of %d characters", len(made))
 	}
@@ -76,13 +82,13 @@ func TestCtrlCEndsAResetThatWaitsForThePassword(t *testing.T) {
 	if _, _, errno := syscall.Syscall(syscall.SYS_FCNTL, in.Fd(), setPipeSize, 4096); errno != 0 {
 		t.Skip(errno)
 	}
-	cmd := command(t, "reset-password", "-b", "-u", "elastic", "-i", "--config", t.TempDir())
+	cmd := programtest.Command(t, "reset-password", "-b", "-u", "elastic", "-i", "--config", t.TempDir())
 	cmd.Stdin = out
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
 	_ = out.Close()
-	overdue := time.AfterFunc(patience/4, func() { _ = cmd.Process.Kill() })
+	overdue := time.AfterFunc(testkit.Patience/4, func() { _ = cmd.Process.Kill() })
 	defer overdue.Stop()
 	// This is more than the pipe holds. When Write returns, the command is reading.
 	if _, err := in.Write(bytes.Repeat([]byte("x"), 8192)); err != nil {

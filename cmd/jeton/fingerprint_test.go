@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
@@ -14,18 +15,18 @@ func TestAPasswordGetsNoFingerprintAtAnyEntrance(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}})
-		w := newOwner(operator{t: t}.at(c.Nodes[0]), "shop/web")
-		w.must("service", "create", "shop/orders")
-		w.must("service", "create", "shop/carts", "--observe", "--token-header", "X-API-Key")
+		w := commandtest.OperatorAt(t, c.Nodes[0]).WithAccounts("shop/web")
+		w.Must("service", "create", "shop/orders")
+		w.Must("service", "create", "shop/carts", "--observe", "--token-header", "X-API-Key")
 		send := func(value string) {
 			for _, path := range []string{"/_security/_authenticate", "/_jeton/check/shop/orders/a"} {
-				w.node.Do(http.MethodGet, path, "", nodetest.Bearer(value))
-				w.node.Do(http.MethodGet, path, "", nodetest.Header("Authorization", "Token "+value))
+				w.Node.Do(http.MethodGet, path, "", nodetest.Bearer(value))
+				w.Node.Do(http.MethodGet, path, "", nodetest.Header("Authorization", "Token "+value))
 			}
-			w.node.Do(http.MethodGet, "/_jeton/check/shop/carts/a", "", nodetest.Header("X-API-Key", value))
+			w.Node.Do(http.MethodGet, "/_jeton/check/shop/carts/a", "", nodetest.Header("X-API-Key", value))
 		}
 		inspect := func(value string) string {
-			return jeton(t, w.env, value, "token", "inspect", "--value-file", "-", "-o", "json").stdout
+			return commandtest.Jeton(t, w.Env, value, "token", "inspect", "--value-file", "-", "-o", "json").Stdout
 		}
 		encoded := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
 		for _, value := range []string{
@@ -38,7 +39,7 @@ func TestAPasswordGetsNoFingerprintAtAnyEntrance(t *testing.T) {
 			}
 		}
 		// A token that was cut off is base64 with a colon too.
-		cut := w.tokens["shop/web"][:len(w.tokens["shop/web"])-8]
+		cut := w.Tokens["shop/web"][:len(w.Tokens["shop/web"])-8]
 		for _, value := range []string{cut, cut[1:], "an-old-key"} {
 			if got := inspect(value); !strings.Contains(got, "fingerprint") {
 				t.Errorf("%s is inspected as %s", value, got)
@@ -47,7 +48,7 @@ func TestAPasswordGetsNoFingerprintAtAnyEntrance(t *testing.T) {
 		for _, args := range [][]string{{"audit"}, {"service", "callers", "shop/orders"}, {"service", "callers", "shop/carts"}} {
 			var out string
 			testkit.Eventually(t, "the refusals are listed", func() bool {
-				out = w.must(append(args, "-o", "json")...)
+				out = w.Must(append(args, "-o", "json")...)
 				return strings.Contains(out, "unknown_credential")
 			})
 			if strings.Contains(out, "fingerprint") {

@@ -5,13 +5,15 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 )
 
 func TestGatewayWarnsAboutEveryNameThatDoesNotExist(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		admin := newOperator(t)
+		admin := commandtest.NewOperator(t)
 		for path, body := range map[string]string{
 			"/_security/privilege":       `{"shop":{"read":{"actions":["data:read/*"]}}}`,
 			"/_security/role/shop-read":  `{"cluster":["monitor"],"applications":[{"application":"shop","privileges":["undefined"],"resources":["*"]}]}`,
@@ -19,19 +21,19 @@ func TestGatewayWarnsAboutEveryNameThatDoesNotExist(t *testing.T) {
 			"/_security/user/ann":        `{"password":"a-new-password","roles":["shop-read"]}`,
 			"/_cluster/settings":         `{"persistent":{"oauth.audiences":["https://shop.example"]}}`,
 		} {
-			if a := admin.node.Do(http.MethodPut, path, body); a.Status != http.StatusOK {
+			if a := admin.Node.Do(http.MethodPut, path, body); a.Status != http.StatusOK {
 				t.Fatalf("%s: %s", path, a.Body)
 			}
 		}
-		warns := func(o operator, requirement string, want ...string) {
+		warns := func(o commandtest.Operator, requirement string, want ...string) {
 			t.Helper()
-			got := o.run("gateway", "nginx", "--service", "http://127.0.0.1:8080", "--require", requirement)
-			if got.code != exitOK || !strings.Contains(got.stdout, "X-Jeton-Require") || strings.Count(got.stderr, "warning:") != len(want) {
-				t.Errorf("%s: exit code %d, want %d warnings in\n%s", requirement, got.code, len(want), got.stderr)
+			got := o.Jeton("gateway", "nginx", "--service", "http://127.0.0.1:8080", "--require", requirement)
+			if got.Code != exit.OK || !strings.Contains(got.Stdout, "X-Jeton-Require") || strings.Count(got.Stderr, "warning:") != len(want) {
+				t.Errorf("%s: exit code %d, want %d warnings in\n%s", requirement, got.Code, len(want), got.Stderr)
 			}
 			for _, warning := range want {
-				if !strings.Contains(got.stderr, "warning: "+warning) {
-					t.Errorf("%s: want %q in\n%s", requirement, warning, got.stderr)
+				if !strings.Contains(got.Stderr, "warning: "+warning) {
+					t.Errorf("%s: want %q in\n%s", requirement, warning, got.Stderr)
 				}
 			}
 		}
@@ -44,7 +46,7 @@ func TestGatewayWarnsAboutEveryNameThatDoesNotExist(t *testing.T) {
 		warns(admin, "account=apps/ci&audience=https://elsewhere.test", "audience https://elsewhere.test does not exist; check its spelling, or add it to the setting oauth.audiences")
 
 		monitor := admin
-		monitor.env = append(admin.env[:2:2], "JETON_USER=ann", "JETON_PASSWORD=a-new-password")
+		monitor.Terminal = monitor.As("ann", "a-new-password")
 		warns(monitor, "role=shop-read", "the spelling of role=shop-read was not checked")
 	})
 }

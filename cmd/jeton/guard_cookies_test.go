@@ -13,8 +13,8 @@ func TestAGuardInModeObserveRemovesTheConsolesCookies(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t)
-		s.jeton("service", "update", "shop/orders", "--mode", "observe")
-		request, _ := http.NewRequestWithContext(testkit.Within(t, patience), http.MethodGet, "http://"+s.guard().address+"/_console/x.png", nil)
+		s.admin().Must("service", "update", "shop/orders", "--mode", "observe")
+		request, _ := http.NewRequestWithContext(testkit.Within(t, testkit.Patience), http.MethodGet, "http://"+s.guard().address+"/_console/x.png", nil)
 		request.Header.Set("Cookie", "jeton_session=secret; cart=1")
 		response, err := newTransport(t, 2).RoundTrip(request)
 		if err != nil {

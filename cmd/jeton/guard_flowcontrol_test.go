@@ -209,7 +209,7 @@ func TestLargeRequestsPassWithNarrowAndWithWideWindows(t *testing.T) {
 		}))
 		g, transport := s.guard("--upstream", service.URL), newTransport(t, 2)
 		for _, step := range []struct{ path, body string }{{"/public", upload}, {"/", ""}, {"/", upload}} {
-			request, _ := http.NewRequestWithContext(testkit.Within(t, patience), http.MethodPost, "http://"+g.address+step.path, strings.NewReader(step.body))
+			request, _ := http.NewRequestWithContext(testkit.Within(t, testkit.Patience), http.MethodPost, "http://"+g.address+step.path, strings.NewReader(step.body))
 			request.Header.Set("Authorization", "Bearer "+s.web)
 			response, err := transport.RoundTrip(request)
 			if err != nil {

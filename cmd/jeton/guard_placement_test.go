@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 )
 
@@ -31,7 +33,7 @@ func TestAGuardBelievesOnlyTrustedProxies(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t)
-		s.jeton("service", "create", "shop/orders", "--replace", "--url", "https://orders.example", "--upstream", s.upstream, "--rule", "web: accounts=shop/web")
+		s.admin().Must("service", "create", "shop/orders", "--replace", "--url", "https://orders.example", "--upstream", s.upstream, "--rule", "web: accounts=shop/web")
 		const claims = "X-Forwarded-For: 192.0.2.1, 192.0.2.7:4711\nX-Forwarded-For: 10.0.0.9\nX-Forwarded-Host: shop.example\nX-Forwarded-Proto: http\n"
 		const own = "X-Forwarded-For: 127.0.0.1\nX-Forwarded-Host: orders.example\nX-Forwarded-Proto: https\n"
 		log := filepath.Join(t.TempDir(), "access.log")
@@ -53,7 +55,7 @@ func TestAGuardBelievesOnlyTrustedProxies(t *testing.T) {
 
 		balanced.dial().ask(t, "GET /", "wrong", claims)
 		testkit.Eventually(t, "the node knows the caller's address", func() bool {
-			return strings.Contains(s.jeton("service", "callers", "shop/orders", "-o", "json"), `"192.0.2.7"`)
+			return strings.Contains(s.admin().Value("service", "callers", "shop/orders", "-o", "json"), `"192.0.2.7"`)
 		})
 	})
 }
@@ -134,7 +136,7 @@ func TestAGuardDoesNotBlameItsUpstreamForACaller(t *testing.T) {
 		_ = wait().Close()
 		awaitInFile(t, file, `"status":499,"aborted":true`)
 		wait()
-		s.jeton("token", "revoke", "shop/web", "a")
+		s.admin().Must("token", "revoke", "shop/web", "a")
 		awaitInFile(t, file, `"status":403,"aborted":true`)
 	})
 }
@@ -173,7 +175,7 @@ func TestTheLogsOfAGuardHaveNoCredentialThatIsInAPath(t *testing.T) {
 			})
 		}
 
-		s.jeton("service", "create", "shop/orders", "--replace", "--token-header", "X-Shop-Key")
+		s.admin().Must("service", "create", "shop/orders", "--replace", "--token-header", "X-Shop-Key")
 		g.dial().ask(t, "GET /k/"+key, "of-an-end-user", "X-Shop-Key: "+key+"\n")
 		awaitInFile(t, file, `/k/[redacted]"`)
 	})
@@ -186,7 +188,7 @@ func TestAGuardReadsATokenFileAsOtherCommandsDo(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "guard.token")
 		for name, save := range testkit.WaysToSave() {
 			testkit.Case(t, name, func(*testing.T) {
-				writeFile(t, file, save("# for the guard\n\n  "+s.guardToken+" # until May\n"))
+				testkit.WriteFile(t, file, save("# for the guard\n\n  "+s.guardToken+" # until May\n"))
 				s.guard("--token-file", file).Stop()
 			})
 		}
@@ -197,13 +199,13 @@ func TestAGuardReadsATokenFileAsOtherCommandsDo(t *testing.T) {
 			s.guardToken + "\n" + s.guardToken: "more than one line",
 			"TOKEN\n":                          "does not accept the guard's credential",
 		} {
-			writeFile(t, file, content)
-			o := jeton(t, s.environment(), "", "guard", "shop/orders", "--listen", "0", "--token-file", file)
-			if o.code == exitOK || !strings.Contains(o.stderr, cause) || strings.Contains(o.stderr, s.guardToken) {
+			testkit.WriteFile(t, file, content)
+			o := commandtest.Jeton(t, s.environment(), "", "guard", "shop/orders", "--listen", "0", "--token-file", file)
+			if o.Code == exit.OK || !strings.Contains(o.Stderr, cause) || strings.Contains(o.Stderr, s.guardToken) {
 				t.Errorf("%q: %+v", content, o)
 			}
 		}
-		if o := jeton(t, s.environment(), "", "guard", "shop/orders", "--listen", "0", "--token-file", file+".missing"); o.code != exitFailed || !strings.Contains(o.stderr, "guard.token.missing") {
+		if o := commandtest.Jeton(t, s.environment(), "", "guard", "shop/orders", "--listen", "0", "--token-file", file+".missing"); o.Code != exit.Failed || !strings.Contains(o.Stderr, "guard.token.missing") {
 			t.Errorf("a missing file: %+v", o)
 		}
 	})

@@ -23,7 +23,9 @@ import (
 	"time"
 
 	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/system/errno"
+	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
@@ -45,25 +47,18 @@ func newShop(t *testing.T) *shop {
 	upstream.Start()
 	n := nodetest.Start(t, 1).Nodes[0]
 	s := &shop{t: t, node: n, url: n.URL(), upstream: upstream.URL}
-	s.jeton("account", "create", "shop/web")
-	s.jeton("account", "create", "shop/orders")
-	s.jeton("service", "create", "shop/orders", "--upstream", s.upstream, "--rule", "web: accounts=shop/web", "--public", "/public")
-	s.web, s.guardToken = s.jeton("token", "create", "shop/web", "a"), s.jeton("token", "create", "shop/orders", "guard")
+	s.admin().Must("account", "create", "shop/web")
+	s.admin().Must("account", "create", "shop/orders")
+	s.admin().Must("service", "create", "shop/orders", "--upstream", s.upstream, "--rule", "web: accounts=shop/web", "--public", "/public")
+	s.web, s.guardToken = s.admin().Value("token", "create", "shop/web", "a"), s.admin().Value("token", "create", "shop/orders", "guard")
 	return s
 }
 
-func (s *shop) jeton(args ...string) string {
-	s.t.Helper()
-	o := jeton(s.t, s.environment(), "", args...)
-	if o.code != exitOK {
-		s.t.Fatalf("jeton %s: %+v", strings.Join(args, " "), o)
-	}
-	return strings.TrimSpace(o.stdout)
-}
-
 // environment is that of an administrator's terminal.
+func (s *shop) admin() commandtest.Terminal { return commandtest.NewTerminal(s.t, s.environment()...) }
+
 func (s *shop) environment(more ...string) []string {
-	return append(slices.Clone(more), "JETON_URL="+s.url, "JETON_USER=elastic", "JETON_PASSWORD="+testPassword)
+	return append(slices.Clone(more), "JETON_URL="+s.url, "JETON_USER=elastic", "JETON_PASSWORD="+nodetest.Password)
 }
 
 // orders is the upstream. Below /echo it returns the body while it arrives, and else describes the request.
@@ -128,46 +123,26 @@ func (s *shop) guard(flags ...string) guardCommand {
 
 // guardProcess runs `jeton guard` as a process, on the real network.
 type guardProcess struct {
-	*process
+	*programtest.Process
 	guardPorts
 }
 
 // guardProcess starts a guard with further variables in its environment, and waits until it is ready.
 func (s *shop) guardProcess(variables []string, flags ...string) guardProcess {
 	s.t.Helper()
-	g := guardProcess{newProcess(s.t, "guard"), newGuardPorts(s.t)}
-	cmd := command(s.t, g.args(flags...)...)
+	g := guardProcess{programtest.NewProcess(s.t, "guard"), newGuardPorts(s.t)}
+	cmd := programtest.Command(s.t, g.args(flags...)...)
 	cmd.Env = slices.Concat(cmd.Env, variables, s.environment("JETON_TOKEN="+s.guardToken))
 	g.Run(cmd)
 	g.Ready()
 	return g
 }
 
-// get sends a GET on a new connection. An empty bearer sends no credential.
-func get(t *testing.T, url, bearer string) (status int, body string, err error) {
-	request, err := http.NewRequestWithContext(testkit.Within(t, patience), http.MethodGet, url, nil)
-	if err != nil {
-		return 0, "", err
-	}
-	if bearer != "" {
-		request.Header.Set("Authorization", "Bearer "+bearer)
-	}
-	client := testkit.Client(t)
-	defer client.CloseIdleConnections()
-	response, err := client.Do(request)
-	if err != nil {
-		return 0, "", err
-	}
-	defer response.Body.Close()
-	data, err := io.ReadAll(response.Body)
-	return response.StatusCode, string(data), err
-}
-
 // answers waits until a GET has the status, and a body with the text.
 func answers(t *testing.T, url, bearer string, want int, text string) {
 	t.Helper()
 	testkit.Eventually(t, fmt.Sprintf("%d with %q from %s", want, text, url), func() error {
-		status, body, err := get(t, url, bearer)
+		status, body, err := testkit.Get(t, url, bearer)
 		if err == nil && (status != want || !strings.Contains(body, text)) {
 			err = fmt.Errorf("%d %s", status, body)
 		}
@@ -184,7 +159,7 @@ type wire struct {
 func (g guardPorts) dial() wire {
 	g.t.Helper()
 	conn := testkit.Dial(g.t, g.address)
-	_ = conn.SetDeadline(time.Now().Add(patience))
+	_ = conn.SetDeadline(time.Now().Add(testkit.Patience))
 	return wire{conn, bufio.NewReader(conn)}
 }
 
@@ -235,8 +210,8 @@ func (g guardPorts) echo(transport *http.Transport, path, token, contentType str
 	g.t.Helper()
 	body, out := io.Pipe()
 	g.t.Cleanup(func() { _ = out.Close() })
-	defer time.AfterFunc(patience, func() { _ = out.Close() }).Stop()
-	request, _ := http.NewRequestWithContext(testkit.Within(g.t, patience), http.MethodPost, "http://"+g.address+path, body)
+	defer time.AfterFunc(testkit.Patience, func() { _ = out.Close() }).Stop()
+	request, _ := http.NewRequestWithContext(testkit.Within(g.t, testkit.Patience), http.MethodPost, "http://"+g.address+path, body)
 	request.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {contentType}}
 	response, err := transport.RoundTrip(request)
 	if err != nil || response.StatusCode != http.StatusOK {
@@ -297,30 +272,30 @@ func TestAGuardThatIsRefusedSaysWhatToDoAndExits(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t)
-		s.jeton("account", "create", "shop/stock")
-		s.jeton("service", "create", "shop/stock")
-		s.jeton("account", "create", "ops/admin", "--role", "superuser")
-		stock, administrator := s.jeton("token", "create", "shop/stock", "guard"), s.jeton("token", "create", "ops/admin", "a")
+		s.admin().Must("account", "create", "shop/stock")
+		s.admin().Must("service", "create", "shop/stock")
+		s.admin().Must("account", "create", "ops/admin", "--role", "superuser")
+		stock, administrator := s.admin().Value("token", "create", "shop/stock", "guard"), s.admin().Value("token", "create", "ops/admin", "a")
 		const advice = "run 'jeton token create shop/orders --output-file guard.token', and give --token-file guard.token"
 		for name, c := range map[string]struct {
 			args []string
 			code int
 			says string
 		}{
-			"only a password":          {[]string{"shop/orders"}, exitUsage, "never with a user's password; " + advice},
-			"an administrator's token": {[]string{"shop/orders", "--token", administrator}, exitFailed, "check the service's name, or else " + advice},
-			"another account":          {[]string{"shop/orders", "--token", s.web}, exitFailed, "shop/web may not do this, because a guard must log in as the service account [shop/orders]"},
-			"its own address":          {[]string{"shop/stock", "--listen", "8000", "--upstream", "http://127.0.0.1:8000"}, exitUsage, "the guard's own address"},
-			"a wrong token":            {[]string{"shop/orders", "--token", "wrong"}, exitFailed, "does not accept the guard's credential"},
-			"no service":               {[]string{"shop/web", "--token", s.web}, exitFailed, "the service shop/web does not exist"},
-			"no upstream":              {[]string{"shop/stock", "--token-file", "-"}, exitFailed, "has no upstream: give --upstream"},
-			"an upstream with a path":  {[]string{"shop/stock", "--token", stock, "--upstream", s.upstream + "/api"}, exitUsage, "only a scheme, a host and a port"},
-			"a port in use":            {[]string{"shop/stock", "--token", stock, "--listen", strings.TrimPrefix(s.url, "http://")}, exitFailed, "--listen: "},
-			"no port":                  {[]string{"shop/stock", "--listen", "localhost"}, exitUsage, "like 8000"},
-			"half of TLS":              {[]string{"shop/stock", "--tls-key", "key.pem"}, exitUsage, "both --tls-cert and --tls-key"},
+			"only a password":          {[]string{"shop/orders"}, exit.Usage, "never with a user's password; " + advice},
+			"an administrator's token": {[]string{"shop/orders", "--token", administrator}, exit.Failed, "check the service's name, or else " + advice},
+			"another account":          {[]string{"shop/orders", "--token", s.web}, exit.Failed, "shop/web may not do this, because a guard must log in as the service account [shop/orders]"},
+			"its own address":          {[]string{"shop/stock", "--listen", "8000", "--upstream", "http://127.0.0.1:8000"}, exit.Usage, "the guard's own address"},
+			"a wrong token":            {[]string{"shop/orders", "--token", "wrong"}, exit.Failed, "does not accept the guard's credential"},
+			"no service":               {[]string{"shop/web", "--token", s.web}, exit.Failed, "the service shop/web does not exist"},
+			"no upstream":              {[]string{"shop/stock", "--token-file", "-"}, exit.Failed, "has no upstream: give --upstream"},
+			"an upstream with a path":  {[]string{"shop/stock", "--token", stock, "--upstream", s.upstream + "/api"}, exit.Usage, "only a scheme, a host and a port"},
+			"a port in use":            {[]string{"shop/stock", "--token", stock, "--listen", strings.TrimPrefix(s.url, "http://")}, exit.Failed, "--listen: "},
+			"no port":                  {[]string{"shop/stock", "--listen", "localhost"}, exit.Usage, "like 8000"},
+			"half of TLS":              {[]string{"shop/stock", "--tls-key", "key.pem"}, exit.Usage, "both --tls-cert and --tls-key"},
 		} {
-			o := jeton(t, s.environment(), stock, append([]string{"guard", "--listen", "0"}, c.args...)...)
-			if o.code != c.code || !strings.HasPrefix(o.stderr, "jeton: ") || !strings.Contains(o.stderr, c.says) {
+			o := commandtest.Jeton(t, s.environment(), stock, append([]string{"guard", "--listen", "0"}, c.args...)...)
+			if o.Code != c.code || !strings.HasPrefix(o.Stderr, "jeton: ") || !strings.Contains(o.Stderr, c.says) {
 				t.Errorf("%s: %+v", name, o)
 			}
 		}
@@ -333,7 +308,7 @@ func TestAGuardWaitsForJetonAndFollowsItsTokenAndItsUpstream(t *testing.T) {
 		s := newShop(t)
 		s.node.Stop()
 		file := filepath.Join(t.TempDir(), "token")
-		writeFile(t, file, s.guardToken+"\n")
+		testkit.WriteFile(t, file, s.guardToken+"\n")
 		g := s.startGuard("--token-file", file)
 		service := "http://" + g.address
 		answers(t, g.admin+"/livez", "", http.StatusOK, "")
@@ -345,13 +320,13 @@ func TestAGuardWaitsForJetonAndFollowsItsTokenAndItsUpstream(t *testing.T) {
 		answers(t, g.admin+"/readyz", "", http.StatusOK, "")
 		answers(t, service, s.web, http.StatusOK, "shop/web")
 
-		s.jeton("token", "revoke", "shop/orders", "guard")
+		s.admin().Must("token", "revoke", "shop/orders", "guard")
 		answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "")
 		g.WaitLogged("does not accept the guard's credential")
-		writeFile(t, file, s.jeton("token", "create", "shop/orders", "second"))
+		testkit.WriteFile(t, file, s.admin().Value("token", "create", "shop/orders", "second"))
 		answers(t, g.admin+"/readyz", "", http.StatusOK, "")
 
-		s.jeton("service", "create", "shop/orders", "--replace", "--upstream", "http://"+testkit.FreeAddress(t))
+		s.admin().Must("service", "create", "shop/orders", "--replace", "--upstream", "http://"+testkit.FreeAddress(t))
 		answers(t, service, s.web, http.StatusBadGateway, "")
 		w := g.dial()
 		for range 3 { // nobody reads these bodies, and the connection stays usable
@@ -371,7 +346,7 @@ func TestAGuardCountsAndLogsRequestsWithoutSecrets(t *testing.T) {
 		answers(t, "http://"+g.address+"/a?key=hidden", "hidden", http.StatusUnauthorized, "")
 		testkit.Eventually(t, "a decision without a node", func() error {
 			answers(t, "http://"+g.address+"/b?key=hidden", s.web, http.StatusOK, "")
-			if _, metrics, _ := get(t, g.admin+"/metrics", ""); strings.Contains(metrics, `{result="local"} 0`) {
+			if _, metrics, _ := testkit.Get(t, g.admin+"/metrics", ""); strings.Contains(metrics, `{result="local"} 0`) {
 				return errors.New(metrics)
 			}
 			return nil
@@ -380,15 +355,15 @@ func TestAGuardCountsAndLogsRequestsWithoutSecrets(t *testing.T) {
 		for _, line := range []string{"ready 1", "has_lease 1", "cached_credentials 1", "open_requests 1", `requests_total{result="refused"} 1`} {
 			answers(t, g.admin+"/metrics", "", http.StatusOK, "\njeton_guard_"+line+"\n")
 		}
-		s.jeton("token", "revoke", "shop/web", "a")
+		s.admin().Must("token", "revoke", "shop/web", "a")
 		if _, err := socket.in.ReadByte(); !errors.Is(err, errno.ECONNRESET) {
 			t.Errorf("after the revocation: %v", err)
 		}
 		answers(t, g.admin+"/metrics", "", http.StatusOK, `jeton_guard_aborted_requests_total{reason="revoked"} 1`)
-		testkit.Eventually(t, "the WebSocket in the log", func() bool { return strings.Contains(readFile(t, file), `"status":101`) })
+		testkit.Eventually(t, "the WebSocket in the log", func() bool { return strings.Contains(testkit.ReadFile(t, file), `"status":101`) })
 
 		var got []string
-		log := readFile(t, file)
+		log := testkit.ReadFile(t, file)
 		for line := range strings.Lines(log) {
 			var entry struct {
 				Caller, Method, Path string
@@ -414,10 +389,10 @@ func TestAGuardThatStopsFinishesRequestsAndStillEndsRevokedOnes(t *testing.T) {
 		s := newShop(t)
 		file := filepath.Join(t.TempDir(), "access.log")
 		g := s.guard("--access-log", file)
-		honest, stolen := g.webSocket(s.web), g.webSocket(s.jeton("token", "create", "shop/web", "stolen"))
+		honest, stolen := g.webSocket(s.web), g.webSocket(s.admin().Value("token", "create", "shop/web", "stolen"))
 		go g.Stop()
 		answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "stopping")
-		s.jeton("token", "revoke", "shop/web", "stolen")
+		s.admin().Must("token", "revoke", "shop/web", "stolen")
 		if _, err := stolen.in.ReadByte(); err == nil || !honest.echoes() {
 			t.Errorf("the revoked stream must end (%v), and the other one continue", err)
 		}
@@ -427,10 +402,10 @@ func TestAGuardThatStopsFinishesRequestsAndStillEndsRevokedOnes(t *testing.T) {
 			}
 		}
 		_ = honest.out.Close()
-		if code := g.Wait(); code != exitOK {
+		if code := g.Wait(); code != exit.OK {
 			t.Errorf("the guard ended with exit code %d", code)
 		}
-		if log := readFile(t, file); strings.Count(log, `"status":101`) != 2 {
+		if log := testkit.ReadFile(t, file); strings.Count(log, `"status":101`) != 2 {
 			t.Errorf("the access log lacks a stream:\n%s", log)
 		}
 	})
@@ -446,7 +421,7 @@ func TestSIGTERMStopsAGuardGracefully(t *testing.T) {
 	}
 	answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "stopping")
 	_ = socket.out.Close()
-	if <-g.Gone; g.Cmd.ProcessState.ExitCode() != exitOK {
+	if <-g.Gone; g.Cmd.ProcessState.ExitCode() != exit.OK {
 		t.Errorf("the guard ended with %s", g.Cmd.ProcessState)
 	}
 }
@@ -497,12 +472,12 @@ func TestAGuardServesTLSAndFollowsItsCertificate(t *testing.T) {
 			key, _ := x509.MarshalPKCS8PrivateKey(private)
 			certificate, roots := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), x509.NewCertPool()
 			roots.AppendCertsFromPEM(certificate)
-			writeFile(t, certFile, string(certificate))
-			writeFile(t, keyFile, string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
+			testkit.WriteFile(t, certFile, string(certificate))
+			testkit.WriteFile(t, keyFile, string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
 			return func(url string) error {
 				transport := testkit.Transport(t)
 				transport.TLSClientConfig, transport.ForceAttemptHTTP2, transport.DisableKeepAlives = &tls.Config{RootCAs: roots}, true, true
-				response, err := (&http.Client{Transport: transport, Timeout: patience}).Get(url + "/public")
+				response, err := (&http.Client{Transport: transport, Timeout: testkit.Patience}).Get(url + "/public")
 				if err != nil {
 					return err
 				}
@@ -518,7 +493,7 @@ func TestAGuardServesTLSAndFollowsItsCertificate(t *testing.T) {
 		url := "https://" + g.address
 		g.WaitLogged(`"url":"` + url + `"`)
 		answers(t, "http://"+g.address, "", http.StatusBadRequest, "HTTP request to an HTTPS server")
-		writeFile(t, keyFile, "damaged")
+		testkit.WriteFile(t, keyFile, "damaged")
 		g.WaitLogged("the previous certificate stays in use")
 		if err := first(url); err != nil {
 			t.Error(err)
@@ -533,7 +508,7 @@ func TestAGuardServesTLSAndFollowsItsCertificate(t *testing.T) {
 		if !open.echoes() {
 			t.Fatal("a WebSocket does not work")
 		}
-		s.jeton("token", "revoke", "shop/web/a")
+		s.admin().Must("token", "revoke", "shop/web/a")
 		testkit.Eventually(t, "the end of the revoked WebSocket", func() bool { return !open.echoes() })
 	})
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 )
 
@@ -17,7 +19,7 @@ func TestAGuardWithAutomaticTLSIsReadyOnceItHasACertificate(t *testing.T) {
 		g.WaitLogged("the service has no url")
 		answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "lacks its certificate")
 
-		s.jeton("service", "update", "shop/orders", "--service-url", "https://"+g.address, "--tls", "auto")
+		s.admin().Must("service", "update", "shop/orders", "--service-url", "https://"+g.address, "--tls", "auto")
 		g.WaitLogged(`"url":"https://` + g.address)
 		answers(t, g.admin+"/metrics", "", http.StatusOK, "\njeton_guard_certificate_expiry_timestamp_seconds ")
 	})
@@ -27,10 +29,10 @@ func TestAnEnrolledCallerReadsTheRootOfItsService(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		s, dir := newShop(t), filepath.Join(t.TempDir(), "web")
-		if o := jeton(t, nil, s.jeton("token", "create", "shop/web/vm", "--enroll"), "enroll", dir); o.code != exitOK {
+		if o := commandtest.Jeton(t, nil, s.admin().Value("token", "create", "shop/web/vm", "--enroll"), "enroll", dir); o.Code != exit.OK {
 			t.Fatalf("jeton enroll: %+v", o)
 		}
-		if o := jeton(t, nil, "", "service", "cert", "shop/orders", "--identity", dir); o.stdout != s.jeton("service", "cert", "shop/orders")+"\n" {
+		if o := commandtest.Jeton(t, nil, "", "service", "cert", "shop/orders", "--identity", dir); o.Stdout != s.admin().Value("service", "cert", "shop/orders")+"\n" {
 			t.Errorf("jeton service cert: %+v", o)
 		}
 	})
@@ -48,7 +50,7 @@ func TestMistakesAboutAutomaticTLSAreExplained(t *testing.T) {
 			"service update shop/orders --tls true --service-url https://a.b": "must be auto",
 			"service cert shop/missing":                                       "shop/missing",
 		} {
-			if o := jeton(t, s.environment(), "", strings.Fields(command)...); o.code == exitOK || !strings.Contains(o.stderr, want) {
+			if o := commandtest.Jeton(t, s.environment(), "", strings.Fields(command)...); o.Code == exit.OK || !strings.Contains(o.Stderr, want) {
 				t.Errorf("jeton %s: %+v", command, o)
 			}
 		}
@@ -62,7 +64,7 @@ func TestOnlyAGuardBeyondLoopbackWithoutTLSWarnsAboutPlainText(t *testing.T) {
 	}
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t)
-		s.jeton("service", "update", "shop/orders", "--service-url", "https://orders.example")
+		s.admin().Must("service", "update", "shop/orders", "--service-url", "https://orders.example")
 		for flags, warns := range map[string]bool{
 			"--listen 0.0.0.0:8001": true, "--listen :8002": true,
 			"--listen 8003": false, "--listen [::1]:8004": false, "--listen 0.0.0.0:8005 --tls auto": false,

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 )
 
@@ -81,7 +83,7 @@ func TestAGuardDoesNotFollowItsRecordToItself(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t)
 		g := s.guard()
-		s.jeton("service", "create", "shop/orders", "--replace", "--upstream", "http://"+strings.Replace(g.address, "127.0.0.1", "localhost", 1))
+		s.admin().Must("service", "create", "shop/orders", "--replace", "--upstream", "http://"+strings.Replace(g.address, "127.0.0.1", "localhost", 1))
 		answers(t, "http://"+g.address, s.web, http.StatusBadGateway, "")
 		g.WaitLogged("the guard's own address: give that of the service with --upstream")
 	})
@@ -100,7 +102,7 @@ func TestAGuardVerifiesAnUpstreamWithTLS(t *testing.T) {
 	g.WaitLogged("put the service's CA into the file of --upstream-cacert")
 
 	ca := filepath.Join(t.TempDir(), "ca.pem")
-	writeFile(t, ca, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw})))
+	testkit.WriteFile(t, ca, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw})))
 	trusting := s.guardProcess([]string{"SSL_CERT_FILE=" + ca}, "--upstream", secure.URL)
 	answers(t, "http://"+trusting.address, s.web, http.StatusOK, "Remote-User: shop/web")
 }
@@ -125,7 +127,7 @@ func TestAGuardLeadsItsOperatorToTheFlagsForAnHTTPSService(t *testing.T) {
 			t.Errorf("the advice was logged %d times for three requests", n)
 		}
 
-		s.jeton("service", "update", "shop/orders", "--upstream", secure.URL)
+		s.admin().Must("service", "update", "shop/orders", "--upstream", secure.URL)
 		for _, mistake := range []struct {
 			flags  []string
 			advice string
@@ -141,7 +143,7 @@ func TestAGuardLeadsItsOperatorToTheFlagsForAnHTTPSService(t *testing.T) {
 		g = s.guard("--upstream-server-name", "orders.example", "--upstream-cacert", files.CA)
 		answers(t, "http://"+g.address, s.web, http.StatusOK, "orders.example "+g.address)
 
-		s.jeton("service", "update", "shop/orders", "--upstream", s.upstream)
+		s.admin().Must("service", "update", "shop/orders", "--upstream", s.upstream)
 		g.WaitLogged("keeps the previous upstream")
 		answers(t, "http://"+g.address, s.web, http.StatusOK, "orders.example "+g.address)
 	})
@@ -191,7 +193,7 @@ func TestAGuardDoubtsOnlyASchemeThatHasNeverWorked(t *testing.T) {
 				panic(http.ErrAbortHandler)
 			}
 		})).URL
-		s.jeton("service", "update", "shop/orders", "--upstream", crashing)
+		s.admin().Must("service", "update", "shop/orders", "--upstream", crashing)
 		g := s.guard()
 		answers(t, "http://"+g.address, s.web, http.StatusOK, "")
 		answers(t, "http://"+g.address+"/crash", s.web, http.StatusBadGateway, "")
@@ -199,9 +201,9 @@ func TestAGuardDoubtsOnlyASchemeThatHasNeverWorked(t *testing.T) {
 			t.Error("the guard takes a crash for a wrong scheme")
 		}
 
-		s.jeton("service", "update", "shop/orders", "--upstream", strings.Replace(crashing, "http", "https", 1))
+		s.admin().Must("service", "update", "shop/orders", "--upstream", strings.Replace(crashing, "http", "https", 1))
 		testkit.Eventually(t, "the advice", func() bool {
-			_, _, _ = get(t, "http://"+g.address, s.web)
+			_, _, _ = testkit.Get(t, "http://"+g.address, s.web)
 			return g.Stderr.Count("change the upstream to "+crashing) > 0
 		})
 	})
@@ -221,8 +223,8 @@ func TestAGuardRefusesASenselessServerName(t *testing.T) {
 			"::1 --upstream " + s.upstream:       "needs an https upstream",
 			"orders --upstream unix:orders.sock": "needs an https upstream",
 		} {
-			o := jeton(t, s.environment("JETON_TOKEN="+s.guardToken), "", strings.Fields("guard shop/orders --listen 0 --upstream-server-name "+flags)...)
-			if o.code != exitUsage || !strings.Contains(o.stderr, says) {
+			o := commandtest.Jeton(t, s.environment("JETON_TOKEN="+s.guardToken), "", strings.Fields("guard shop/orders --listen 0 --upstream-server-name "+flags)...)
+			if o.Code != exit.Usage || !strings.Contains(o.Stderr, says) {
 				t.Errorf("%s: %+v", flags, o)
 			}
 		}

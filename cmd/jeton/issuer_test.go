@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
 )
@@ -14,15 +16,15 @@ import (
 func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		admin := newOperator(t)
-		run := func(line string) outcome { return admin.run(strings.Fields(line)...) }
-		done := func(line, stdout, stderr string) { t.Helper(); run(line).expect(t, exitOK, stdout, stderr) }
-		fails := func(line, stderr string) { t.Helper(); run(line).expect(t, exitFailed, "", stderr) }
+		admin := commandtest.NewOperator(t)
+		run := func(line string) commandtest.Outcome { return admin.Jeton(strings.Fields(line)...) }
+		done := func(line, stdout, stderr string) { t.Helper(); run(line).Expect(t, exit.OK, stdout, stderr) }
+		fails := func(line, stderr string) { t.Helper(); run(line).Expect(t, exit.Failed, "", stderr) }
 		shows := func(line string, parts ...string) {
 			t.Helper()
 			o := run(line)
 			for _, part := range parts {
-				if o.code != exitOK || !strings.Contains(o.stdout, part) {
+				if o.Code != exit.OK || !strings.Contains(o.Stdout, part) {
 					t.Errorf("%s does not show %q: %+v", line, part, o)
 				}
 			}
@@ -41,9 +43,9 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		fails("issuer create other --preset github --jwks-file "+ca, "a key set must be a JSON object")
 		fails("issuer refresh github", "are pasted")
 		fails(create, "account apps/deploy does not exist; check the name in 'jeton account list', or create it with: jeton account create apps/deploy")
-		admin.must("account", "create", "apps/deploy")
+		admin.Must("account", "create", "apps/deploy")
 		fails(create, "jeton settings set oauth.issuer=")
-		admin.must("settings", "set", "oauth.issuer=https://jeton.example")
+		admin.Must("settings", "set", "oauth.issuer=https://jeton.example")
 		done(create, "apps/deploy/main was created\n", "")
 		fails(create, "already exists; change it with")
 		fails("trust create apps/deploy all --issuer github --claim sub=repo:acme*", "would admit strangers")
@@ -64,7 +66,7 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		fails("issuer refresh own", "signed by an unknown authority")
 		shows("issuer show own", "keys         missing\n", "--ca-file")
 		shows("status", "issuer own has no usable keys")
-		admin.must("issuer", "create", "own", "--replace", "--ca-file", ca)
+		admin.Must("issuer", "create", "own", "--replace", "--ca-file", ca)
 		done("issuer refresh own", "own was refreshed\n", "")
 		shows("issuer list", "pasted  2", "fresh   0")
 
@@ -79,14 +81,14 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 }
 
 func TestMistakesWithIssuersAndTrustsAreFoundBeforeAnyRequest(t *testing.T) {
-	a := newAPI(t, nil)
+	a := commandtest.NewStub(t, nil)
 	for line, want := range map[string]string{
 		"issuer create a --preset forgejo":                          "give the issuer's address as --issuer-url",
 		"trust create apps/ci a --issuer b":                         "at least one --claim",
 		"trust create apps/ci a --issuer b --claim sub":             "must have the form NAME=VALUE",
 		"trust create apps/ci a --issuer b --claim a=1 --claim a=2": "create a trust for each alternative",
 	} {
-		a.run(t, strings.Fields(line)...).expect(t, exitUsage, "", want)
+		a.Run(t, strings.Fields(line)...).Expect(t, exit.Usage, "", want)
 	}
-	jeton(t, nil, "", "issuer", "create", "a", "--preset", "github", "--url", a.URL+"/_services/token").expect(t, exitUsage, "", "--url is the address of Jeton")
+	commandtest.Jeton(t, nil, "", "issuer", "create", "a", "--preset", "github", "--url", a.URL+"/_services/token").Expect(t, exit.Usage, "", "--url is the address of Jeton")
 }

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 )
 
@@ -21,7 +23,7 @@ func joinSecretIn(t *testing.T, path string) string {
 
 func TestAJoinSecretIsCreatedOnceAndNotPrinted(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "join_secret")
-	jeton(t, nil, "", "join-secret", path).expect(t, exitOK, "", "")
+	commandtest.Jeton(t, nil, "", "join-secret", path).Expect(t, exit.OK, "", "")
 	made := joinSecretIn(t, path)
 	if len(made) < minJoinSecret || strings.ContainsAny(made, " \r\n") {
 		t.Errorf("the secret has %d characters", len(made))
@@ -29,7 +31,7 @@ func TestAJoinSecretIsCreatedOnceAndNotPrinted(t *testing.T) {
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm()&0o007 != 0 {
 		t.Errorf("strangers can read it: %v %v", info.Mode(), err)
 	}
-	jeton(t, nil, "", "join-secret", path).expect(t, exitOK, "", "")
+	commandtest.Jeton(t, nil, "", "join-secret", path).Expect(t, exit.OK, "", "")
 	if joinSecretIn(t, path) != made {
 		t.Error("the second start has another secret")
 	}
@@ -42,7 +44,7 @@ func TestConcurrentJoinSecretCommandsAgree(t *testing.T) {
 	var all sync.WaitGroup
 	for i := range seen {
 		all.Go(func() {
-			jeton(t, nil, "", "join-secret", path).expect(t, exitOK, "", "")
+			commandtest.Jeton(t, nil, "", "join-secret", path).Expect(t, exit.OK, "", "")
 			data, _ := os.ReadFile(path)
 			seen[i] = string(data)
 		})
@@ -60,18 +62,18 @@ func TestATooShortJoinSecretIsReportedAndKept(t *testing.T) {
 	if err := os.WriteFile(path, []byte("changeme\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := jeton(t, nil, "", "join-secret", path)
-	got.expect(t, exitFailed, "", "already exists with 8 characters, but a join secret needs at least 32: delete the file")
-	if strings.Contains(got.stderr, "changeme") || joinSecretIn(t, path) != "changeme" {
-		t.Errorf("the secret was shown or changed: %s", got.stderr)
+	got := commandtest.Jeton(t, nil, "", "join-secret", path)
+	got.Expect(t, exit.Failed, "", "already exists with 8 characters, but a join secret needs at least 32: delete the file")
+	if strings.Contains(got.Stderr, "changeme") || joinSecretIn(t, path) != "changeme" {
+		t.Errorf("the secret was shown or changed: %s", got.Stderr)
 	}
-	jeton(t, nil, "", "join-secret").expect(t, exitUsage, "", "arg")
-	jeton(t, nil, "", "join-secret", filepath.Join(t.TempDir(), "none", "join_secret")).expect(t, exitFailed, "", "does not exist, create it first")
+	commandtest.Jeton(t, nil, "", "join-secret").Expect(t, exit.Usage, "", "arg")
+	commandtest.Jeton(t, nil, "", "join-secret", filepath.Join(t.TempDir(), "none", "join_secret")).Expect(t, exit.Failed, "", "does not exist, create it first")
 }
 
 func TestAJoinSecretCanBeInTheCurrentDirectory(t *testing.T) {
 	t.Chdir(t.TempDir())
-	jeton(t, nil, "", "join-secret", "js").expect(t, exitOK, "", "")
+	commandtest.Jeton(t, nil, "", "join-secret", "js").Expect(t, exit.OK, "", "")
 	if len(joinSecretIn(t, "js")) < minJoinSecret {
 		t.Error("no secret was made")
 	}
@@ -80,7 +82,7 @@ func TestAJoinSecretCanBeInTheCurrentDirectory(t *testing.T) {
 func TestAJoinSecretIsAcceptedHoweverItIsSaved(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "secret")
 	for _, save := range testkit.WaysToSave() {
-		writeFile(t, secret, save(strings.Repeat("s", minJoinSecret)+"\n"))
-		jeton(t, nil, "", "join-secret", secret).expect(t, exitOK, "", "")
+		testkit.WriteFile(t, secret, save(strings.Repeat("s", minJoinSecret)+"\n"))
+		commandtest.Jeton(t, nil, "", "join-secret", secret).Expect(t, exit.OK, "", "")
 	}
 }

@@ -3,6 +3,8 @@ package main
 import (
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
@@ -10,7 +12,7 @@ import (
 func TestEveryCommandThatReadsJSONNamesACommentOrAFence(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := operator{t: t}.at(nodetest.Start(t, 1).Nodes[0])
+		o := commandtest.OperatorAt(t, nodetest.Start(t, 1).Nodes[0])
 		for file, want := range map[string]string{
 			"// ours\n{}":                   "has a comment",
 			"{\n/* ours */\n\"roles\": {}}": "has a comment",
@@ -20,13 +22,13 @@ func TestEveryCommandThatReadsJSONNamesACommentOrAFence(t *testing.T) {
 			for _, command := range [][]string{
 				{"apply", "-f"}, {"role", "create", "r", "--file"}, {"issuer", "create", "ci", "--preset", "github", "--jwks-file"},
 			} {
-				o.run(append(command, savedAs(t, file))...).expect(t, exitFailed, "", want)
+				o.Jeton(append(command, testkit.TempFile(t, file))...).Expect(t, exit.Failed, "", want)
 			}
 		}
 		for _, role := range []string{`{"run_as": ["a", /*our user*/ "b"]}`, `{"cluster": ["monitor",], "run_as": ["a", // ours` + "\n" + `"b"]}`} {
-			o.run("apply", "-f", savedAs(t, `{"roles": {"r": `+role+`}}`)).expect(t, exitFailed, "", "has a comment")
+			o.Jeton("apply", "-f", testkit.TempFile(t, `{"roles": {"r": `+role+`}}`)).Expect(t, exit.Failed, "", "has a comment")
 		}
-		o.must("apply", "-f", savedAs(t, `{"services": {"shop/z": {"public": [/* # all`+"\n, /*/a/*]}}}"))
-		o.run("apply", "-f", savedAs(t, "roles:\n  // ours\n  r: {}\n")).expect(t, exitFailed, "", "begins with //")
+		o.Must("apply", "-f", testkit.TempFile(t, `{"services": {"shop/z": {"public": [/* # all`+"\n, /*/a/*]}}}"))
+		o.Jeton("apply", "-f", testkit.TempFile(t, "roles:\n  // ours\n  r: {}\n")).Expect(t, exit.Failed, "", "begins with //")
 	})
 }

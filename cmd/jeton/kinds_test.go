@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
 	"jeton/fsm"
 	"jeton/httpapi/response"
 	"jeton/internal/resource"
@@ -53,16 +54,16 @@ func TestEveryKindOfRecordBehavesAlike(t *testing.T) {
 		resource.Kinds = append(slices.Clip(shipped), stickerKind("sticker", "/_jeton/sticker/:name"), labels, closed)
 
 		c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}})
-		admin := operator{t: t}.at(c.Nodes[0])
-		c.Eventually("the cluster has the newest level", func() error { return admin.atLevel(fsm.Level) })
-		admin.must("settings", "set", "oauth.issuer=https://jeton.example")
+		admin := commandtest.OperatorAt(t, c.Nodes[0])
+		c.Eventually("the cluster has the newest level", func() error { return atLevel(admin, fsm.Level) })
+		admin.Must("settings", "set", "oauth.issuer=https://jeton.example")
 		for team, pattern := range map[string]string{"owners": "example/*", "strangers": "other/*"} {
-			admin.must("role", "create", team, "--manage", pattern, "--may-grant", "read", "--may-grant", "write")
-			admin.must("account", "create", "teams/"+team, "--role", team)
+			admin.Must("role", "create", team, "--manage", pattern, "--may-grant", "read", "--may-grant", "write")
+			admin.Must("account", "create", "teams/"+team, "--role", team)
 		}
 		teams := map[string]nodetest.Option{}
 		for _, team := range []string{"owners", "strangers"} {
-			teams[team] = nodetest.Bearer(strings.TrimSpace(admin.must("token", "create", "teams/"+team, "ci")))
+			teams[team] = nodetest.Bearer(strings.TrimSpace(admin.Must("token", "create", "teams/"+team, "ci")))
 		}
 
 		for _, kind := range resource.Kinds {
@@ -81,7 +82,7 @@ func TestEveryKindOfRecordBehavesAlike(t *testing.T) {
 				{"audit", subject.wasAudited},
 			} {
 				testkit.Case(t, kind.Name+"/"+step.name, func(t *testing.T) {
-					s := subject{t, c, operator{t: t}.at(c.Nodes[0]), teams, kind, name}
+					s := subject{t, c, commandtest.OperatorAt(t, c.Nodes[0]), teams, kind, name}
 					defer s.send(http.MethodDelete, "", "")
 					step.run(s)
 				})
@@ -92,9 +93,9 @@ func TestEveryKindOfRecordBehavesAlike(t *testing.T) {
 	})
 }
 
-func (o operator) atLevel(level int) error {
+func atLevel(o commandtest.Operator, level int) error {
 	var members response.Members
-	if err := json.Unmarshal([]byte(o.must("node", "list", "-o", "json")), &members); err != nil || members.Level == level {
+	if err := json.Unmarshal([]byte(o.Must("node", "list", "-o", "json")), &members); err != nil || members.Level == level {
 		return err
 	}
 	return fsm.ErrAboveLevel
@@ -104,7 +105,7 @@ func (o operator) atLevel(level int) error {
 type subject struct {
 	t       *testing.T
 	cluster *nodetest.Cluster
-	admin   operator
+	admin   commandtest.Operator
 	teams   map[string]nodetest.Option
 	kind    *resource.Kind
 	name    resource.Name
@@ -274,16 +275,16 @@ func (s subject) survivesExportAndApply() {
 	for example := range s.kind.Examples {
 		s.put(example, "", http.StatusOK)
 		exported := s.etag()
-		if err := os.WriteFile(file, []byte(s.admin.must("export")), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte(s.admin.Must("export")), 0o600); err != nil {
 			s.t.Fatal(err)
 		}
-		s.admin.must("apply", "--check", "-f", file)
+		s.admin.Must("apply", "--check", "-f", file)
 
 		s.put(1-example, "", http.StatusOK)
-		s.admin.must("apply", "-f", file)
+		s.admin.Must("apply", "-f", file)
 		s.expectETag("after apply has changed it back", exported)
 		s.delete("", http.StatusOK)
-		s.admin.must("apply", "-f", file)
+		s.admin.Must("apply", "-f", file)
 		s.expectETag("after apply has created it again", exported)
 	}
 }
@@ -291,20 +292,20 @@ func (s subject) survivesExportAndApply() {
 func (s subject) survivesARestore() {
 	s.put(1, "", http.StatusOK)
 	saved, file := s.etag(), filepath.Join(s.t.TempDir(), "backup")
-	s.admin.must("backup", "save", file)
+	s.admin.Must("backup", "save", file)
 	s.delete("", http.StatusOK)
 
 	if s.kind != resource.Accounts { // an account returns, without its credentials
-		s.admin.must("backup", "restore", file)
+		s.admin.Must("backup", "restore", file)
 		s.expectETag("after a restore, which undoes no deletion", "")
 	}
-	s.admin.must("backup", "restore", file, "--bring-back")
+	s.admin.Must("backup", "restore", file, "--bring-back")
 	s.expectETag("after it was brought back", saved)
 }
 
 func (s subject) wasAudited() {
 	s.cluster.Eventually("the changes are in the audit log", func() error {
-		events := s.admin.must("audit", "--limit", "1000")
+		events := s.admin.Must("audit", "--limit", "1000")
 		for _, verb := range []string{"put", "delete"} {
 			if !strings.Contains(events, s.kind.Operation(verb)) {
 				return os.ErrNotExist
@@ -322,15 +323,15 @@ func TestATeamGrantsOnlyItsRolesThroughANewKind(t *testing.T) {
 		resource.Kinds = append(slices.Clip(shipped), passes)
 
 		c := nodetest.Start(t, 1)
-		admin := operator{t: t}.at(c.Nodes[0])
-		admin.must("role", "create", "owners", "--manage", "shop/*", "--may-grant", "read")
-		admin.must("account", "create", "teams/shop", "--role", "owners")
-		team := nodetest.Bearer(strings.TrimSpace(admin.must("token", "create", "teams/shop", "ci")))
+		admin := commandtest.OperatorAt(t, c.Nodes[0])
+		admin.Must("role", "create", "owners", "--manage", "shop/*", "--may-grant", "read")
+		admin.Must("account", "create", "teams/shop", "--role", "owners")
+		team := nodetest.Bearer(strings.TrimSpace(admin.Must("token", "create", "teams/shop", "ci")))
 
 		s := subject{t: t, cluster: c, kind: passes, name: resource.Name{"shop", "front"}}
 		s.expect("a role of the delegation", s.send(http.MethodPut, "", `{"tags": ["read"]}`, team), http.StatusOK)
 		s.expect("another role", s.send(http.MethodPut, "", `{"tags": ["read", "superuser"]}`, team), http.StatusForbidden)
-		if shown := admin.must("door-pass", "show", "shop/front"); !strings.Contains(shown, "read") || strings.Contains(shown, "superuser") {
+		if shown := admin.Must("door-pass", "show", "shop/front"); !strings.Contains(shown, "read") || strings.Contains(shown, "superuser") {
 			t.Errorf("the pass is:\n%s", shown)
 		}
 	})

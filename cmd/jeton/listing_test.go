@@ -12,6 +12,9 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/tokens"
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 )
 
@@ -28,37 +31,37 @@ func TestAListMayBeLongerThanAnyOtherResponse(t *testing.T) {
 	t.Parallel()
 	const n = tableBlock + 1
 	soon := fmt.Sprint(time.Now().Add(time.Hour).UnixMilli())
-	a := newAPI(t, map[string]string{
+	a := commandtest.NewStub(t, map[string]string{
 		"GET /_security/service/_credentials": `{"credentials":[` + repeated(n, `{"service_account":"a/b","name":"n%05d","creation":1,"expiration":`+soon+`}`) + `]}`,
-		"GET " + credentialURL:                `{"tokens":{` + repeated(n, `"n%05d":{}`) + `}}`,
+		"GET " + story.Credentials:            `{"tokens":{` + repeated(n, `"n%05d":{}`) + `}}`,
 		"GET /_security/user":                 `{` + repeated(n, `"n%05d":{"username":"n%05[1]d","full_name":"`+strings.Repeat("x", maxAnswer/n)+`"}`) + `}`,
-		"GET /_cluster/health":                greenHealth,
+		"GET /_cluster/health":                commandtest.GreenHealth,
 		"GET /_jeton/nodes":                   "{}",
 	})
 	for _, line := range []string{"token list", "token list elastic/fleet-server", "token inspect elastic/fleet-server", "user list"} {
-		if o := a.run(t, strings.Fields(line)...); o.code != exitOK || strings.Count(o.stdout, "\n") != 1+n || !strings.Contains(o.stdout, "n10000") {
-			t.Errorf("%s: exit code %d, %d lines: %s", line, o.code, strings.Count(o.stdout, "\n"), o.stderr)
+		if o := a.Run(t, strings.Fields(line)...); o.Code != exit.OK || strings.Count(o.Stdout, "\n") != 1+n || !strings.Contains(o.Stdout, "n10000") {
+			t.Errorf("%s: exit code %d, %d lines: %s", line, o.Code, strings.Count(o.Stdout, "\n"), o.Stderr)
 		}
 	}
-	o := a.run(t, "status")
+	o := a.Run(t, "status")
 	for _, want := range []string{"not used for 90d: 10001\n", "expire within 30 days: 10001, of which the next 1000 are shown", "\na/b/n00999 "} {
-		if !strings.Contains(o.stdout, want) {
-			t.Errorf("status lacks %q: %.500s", want, o.stdout)
+		if !strings.Contains(o.Stdout, want) {
+			t.Errorf("status lacks %q: %.500s", want, o.Stdout)
 		}
 	}
 }
 
 func TestAListThatIsCutOffIsNoSuccess(t *testing.T) {
 	soon := time.Now().Add(time.Hour).UnixMilli()
-	a := newAPI(t, map[string]string{
+	a := commandtest.NewStub(t, map[string]string{
 		"GET /_security/service/_credentials": fmt.Sprintf(`{"credentials":[{"service_account":"a/b","name":"first","expiration":%d},`, soon),
-		"GET " + credentialURL:                `{"tokens":{` + repeated(tableBlock, `"n%05d":{}`),
-		"GET /_cluster/health":                greenHealth,
+		"GET " + story.Credentials:            `{"tokens":{` + repeated(tableBlock, `"n%05d":{}`),
+		"GET /_cluster/health":                commandtest.GreenHealth,
 		"GET /_jeton/nodes":                   "{}",
 	})
-	a.run(t, "token", "list", "-o", "json").expect(t, exitFailed, "", "is not the expected JSON")
-	a.run(t, "token", "inspect", "elastic/fleet-server").expect(t, exitFailed, "", "are incomplete")
-	if o := a.run(t, "status"); !strings.Contains(o.stdout, "the tokens were not checked") || !strings.Contains(o.stdout, "a/b/first") {
+	a.Run(t, "token", "list", "-o", "json").Expect(t, exit.Failed, "", "is not the expected JSON")
+	a.Run(t, "token", "inspect", "elastic/fleet-server").Expect(t, exit.Failed, "", "are incomplete")
+	if o := a.Run(t, "status"); !strings.Contains(o.Stdout, "the tokens were not checked") || !strings.Contains(o.Stdout, "a/b/first") {
 		t.Errorf("status: %+v", o)
 	}
 }
@@ -66,7 +69,7 @@ func TestAListThatIsCutOffIsNoSuccess(t *testing.T) {
 func TestServicesAreListedAlthoughTheirActivityDoesNotArrive(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		a := &api{Server: testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		a := &commandtest.Stub{Server: testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path != "/_jeton/service" {
 				<-r.Context().Done()
 			}
@@ -74,8 +77,8 @@ func TestServicesAreListedAlthoughTheirActivityDoesNotArrive(t *testing.T) {
 		}))}
 		for _, format := range []string{"text", "json"} {
 			began := time.Now()
-			o := a.run(t, "service", "list", "-o", format)
-			if o.code != exitOK || !strings.Contains(o.stdout, "unknown") || !strings.Contains(o.stderr, "no response arrived") || time.Since(began) > 20*time.Second {
+			o := a.Run(t, "service", "list", "-o", format)
+			if o.Code != exit.OK || !strings.Contains(o.Stdout, "unknown") || !strings.Contains(o.Stderr, "no response arrived") || time.Since(began) > 20*time.Second {
 				t.Errorf("after %s: %+v", time.Since(began), o)
 			}
 		}
@@ -85,14 +88,14 @@ func TestServicesAreListedAlthoughTheirActivityDoesNotArrive(t *testing.T) {
 func TestAllTokensAreListedByAccountThenByName(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
+		o := commandtest.NewOperator(t)
 		want := []string{"apps/ci/a", "apps/ci/z", "apps/ci-2/a"}
-		o.must("account", "create", "apps/ci")
-		o.must("account", "create", "apps/ci-2")
+		o.Must("account", "create", "apps/ci")
+		o.Must("account", "create", "apps/ci-2")
 		for _, name := range want {
-			o.must("token", "create", name[:len(name)-2], name[len(name)-1:])
+			o.Must("token", "create", name[:len(name)-2], name[len(name)-1:])
 		}
-		printed := o.must("token", "list", "-o", "json")
+		printed := o.Must("token", "list", "-o", "json")
 		var list struct {
 			Tokens []tokens.TokenInfo `json:"tokens"`
 		}
@@ -103,7 +106,7 @@ func TestAllTokensAreListedByAccountThenByName(t *testing.T) {
 		if !slices.EqualFunc(list.Tokens, want, func(t tokens.TokenInfo, name string) bool { return t.ServiceAccount+"/"+t.Name == name }) {
 			t.Error(printed)
 		}
-		if count := o.node.Do(http.MethodGet, "/_security/service/_credentials", "").JSON(t)["count"]; count != 3.0 {
+		if count := o.Node.Do(http.MethodGet, "/_security/service/_credentials", "").JSON(t)["count"]; count != 3.0 {
 			t.Errorf("count is %v", count)
 		}
 	})

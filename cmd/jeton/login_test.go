@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -20,7 +22,7 @@ func TestAJobLogsInWithTheJWTOfItsPlatform(t *testing.T) {
 	const cluster, service = "https://jeton.example", "https://api.example"
 	n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}}).Nodes[0]
 	address := []string{"JETON_URL=" + n.URL(), "JETON_CACERT=" + filepath.Join(n.Dir, "data", "ca.crt")}
-	admin := operator{t, n, append(slices.Clone(address), "JETON_PASSWORD="+nodetest.Password)}
+	admin := commandtest.OperatorAt(t, n)
 	issuer := testissuer.Offline("https://token.actions.githubusercontent.com", "ES256")
 	for _, put := range [][2]string{
 		{"/_cluster/settings", `{"persistent":{"oauth.issuer":"` + cluster + `","oauth.audiences":["` + service + `"]}}`},
@@ -30,10 +32,10 @@ func TestAJobLogsInWithTheJWTOfItsPlatform(t *testing.T) {
 			t.Fatal(a)
 		}
 	}
-	admin.must("role", "create", "read")
-	admin.must("role", "create", "write")
-	admin.must("account", "create", "apps/deploy", "--role", "read,write")
-	admin.must("trust", "create", "apps/deploy", "main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "ref=refs/heads/main")
+	admin.Must("role", "create", "read")
+	admin.Must("role", "create", "write")
+	admin.Must("account", "create", "apps/deploy", "--role", "read,write")
+	admin.Must("trust", "create", "apps/deploy", "main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "ref=refs/heads/main")
 
 	runner := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer job-token" || r.FormValue("api-version") != "2.0" {
@@ -46,20 +48,20 @@ func TestAJobLogsInWithTheJWTOfItsPlatform(t *testing.T) {
 	actions := []string{"ACTIONS_ID_TOKEN_REQUEST_URL=" + runner.URL + "/token?api-version=2.0", "ACTIONS_ID_TOKEN_REQUEST_TOKEN=job-token"}
 	jwt, dir := issuer.Sign(issuer.GitHub(cluster)), t.TempDir()
 	jwtFile, tokenFile := filepath.Join(dir, "jwt"), filepath.Join(dir, "token")
-	writeFile(t, jwtFile, "\ufeff"+jwt+"\r\n")
-	writeFile(t, tokenFile, admin.must("token", "create", "apps/deploy"))
-	login := func(env []string, args ...string) outcome {
-		return jeton(t, slices.Concat(address, env), jwt, append([]string{"login", "apps/deploy"}, args...)...)
+	testkit.WriteFile(t, jwtFile, "\ufeff"+jwt+"\r\n")
+	testkit.WriteFile(t, tokenFile, admin.Must("token", "create", "apps/deploy"))
+	login := func(env []string, args ...string) commandtest.Outcome {
+		return commandtest.Jeton(t, slices.Concat(address, env), jwt, append([]string{"login", "apps/deploy"}, args...)...)
 	}
-	passes := func(o outcome, requirement string) bool {
+	passes := func(o commandtest.Outcome, requirement string) bool {
 		t.Helper()
-		if o.code != exitOK || o.stderr != "" || strings.Count(o.stdout, "\n") != 1 {
+		if o.Code != exit.OK || o.Stderr != "" || strings.Count(o.Stdout, "\n") != 1 {
 			t.Fatalf("%+v", o)
 		}
-		return n.Do(http.MethodGet, "/_jeton/auth?"+requirement, "", nodetest.Bearer(strings.TrimSpace(o.stdout))).Status == http.StatusOK
+		return n.Do(http.MethodGet, "/_jeton/auth?"+requirement, "", nodetest.Bearer(strings.TrimSpace(o.Stdout))).Status == http.StatusOK
 	}
 
-	for name, o := range map[string]outcome{
+	for name, o := range map[string]commandtest.Outcome{
 		"GitHub and Forgejo":         login(actions),
 		"GitLab":                     login([]string{"JETON_JWT=" + jwt}),
 		"a pod":                      login([]string{"JETON_JWT_FILE=" + jwtFile}),
@@ -75,32 +77,32 @@ func TestAJobLogsInWithTheJWTOfItsPlatform(t *testing.T) {
 		if narrow := login(actions, flag, "read"); !passes(narrow, "role=read") || passes(narrow, "role=write") {
 			t.Errorf("%s does not narrow the access token", flag)
 		}
-		login(actions, flag, "").expect(t, exitUsage, "", "the value of "+flag+" is empty")
+		login(actions, flag, "").Expect(t, exit.Usage, "", "the value of "+flag+" is empty")
 	}
 	if bound := login(actions, "--audience", service); !passes(bound, "role=read&audience="+service) || passes(bound, "role=read") {
 		t.Error("--audience does not bind the access token")
 	}
-	if o := login(actions, "--role", "read", "-o", "json"); !strings.Contains(strings.Join(strings.Fields(o.stdout), ""), `"roles":["read"],"expiration":`) {
+	if o := login(actions, "--role", "read", "-o", "json"); !strings.Contains(strings.Join(strings.Fields(o.Stdout), ""), `"roles":["read"],"expiration":`) {
 		t.Errorf("%+v", o)
 	}
 
 	otherBranch := issuer.Sign(issuer.GitHub(cluster).With("ref", "refs/heads/x"))
 	refused := login([]string{"JETON_JWT=" + otherBranch})
-	refused.expect(t, exitFailed, "", "jeton trust explain")
-	if !strings.Contains(refused.stderr, "[ref]") || strings.Contains(refused.stderr, "refs/heads/main") || strings.Contains(refused.stderr, otherBranch) {
-		t.Error(refused.stderr)
+	refused.Expect(t, exit.Failed, "", "jeton trust explain")
+	if !strings.Contains(refused.Stderr, "[ref]") || strings.Contains(refused.Stderr, "refs/heads/main") || strings.Contains(refused.Stderr, otherBranch) {
+		t.Error(refused.Stderr)
 	}
-	login(actions, "--jwt-audience", "https://other.example").expect(t, exitFailed, "", cluster)
-	login(actions, "--audience", "https://other.example").expect(t, exitFailed, "", "oauth.audiences")
-	login(append(slices.Clone(actions), "ACTIONS_ID_TOKEN_REQUEST_TOKEN=x")).expect(t, exitFailed, "", "did not give the job a JWT (HTTP 403)")
+	login(actions, "--jwt-audience", "https://other.example").Expect(t, exit.Failed, "", cluster)
+	login(actions, "--audience", "https://other.example").Expect(t, exit.Failed, "", "oauth.audiences")
+	login(append(slices.Clone(actions), "ACTIONS_ID_TOKEN_REQUEST_TOKEN=x")).Expect(t, exit.Failed, "", "did not give the job a JWT (HTTP 403)")
 
-	admin.must("settings", "set", "oauth.audiences=")
-	if o := login(actions, "--audience", service); o.code != exitOK || !strings.Contains(o.stderr, "warning: the access token is not bound") {
+	admin.Must("settings", "set", "oauth.audiences=")
+	if o := login(actions, "--audience", service); o.Code != exit.OK || !strings.Contains(o.Stderr, "warning: the access token is not bound") {
 		t.Errorf("%+v", o)
 	}
 
 	last := login(actions)
-	admin.must("trust", "delete", "apps/deploy", "main")
+	admin.Must("trust", "delete", "apps/deploy", "main")
 	if passes(last, "role=read") {
 		t.Error("the access token outlives the trust")
 	}
@@ -111,7 +113,7 @@ func TestAJobLearnsThatTheTokenServiceIsOff(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		url := "JETON_URL=" + nodetest.Start(t, 1).Nodes[0].URL()
 		for _, source := range []string{"JETON_JWT=a.b.c", "ACTIONS_ID_TOKEN_REQUEST_URL=http://127.0.0.1:1"} {
-			jeton(t, []string{url, source}, "", "login", "apps/deploy").expect(t, exitFailed, "", "set xpack.security.authc.token.enabled")
+			commandtest.Jeton(t, []string{url, source}, "", "login", "apps/deploy").Expect(t, exit.Failed, "", "set xpack.security.authc.token.enabled")
 		}
 	})
 }
@@ -124,6 +126,6 @@ func TestAJobWithoutAJWTLearnsHowToGetOne(t *testing.T) {
 		"KUBERNETES_SERVICE_HOST=kubernetes":       "projected service account token",
 		"":                                         "--jwt-file",
 	} {
-		jeton(t, strings.Fields(env), "", "login", "apps/deploy").expect(t, exitFailed, "", advice)
+		commandtest.Jeton(t, strings.Fields(env), "", "login", "apps/deploy").Expect(t, exit.Failed, "", advice)
 	}
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,21 +14,11 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/program"
 	"jeton/cmd/internal/commandtest"
-	"jeton/internal/testing/programtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/testkit"
 )
 
 // Scripts rely on these exit codes.
-const (
-	exitOK     = 0
-	exitFailed = 1
-	exitDrift  = 2
-	exitUsage  = 64
-	exitData   = 65
-	exitNoUser = 67
-	exitCode   = 70
-	exitIO     = 74
-	exitConfig = 78
-)
 
 // Limits and names of the commands.
 const (
@@ -39,30 +28,6 @@ const (
 	minJoinSecret = 32
 	helperPrefix  = "reset_password_"
 )
-
-// outcome is the result of a command.
-type outcome struct {
-	code           int
-	stdout, stderr string
-}
-
-// jeton runs a command line in this process, with the environment env.
-func jeton(t *testing.T, env []string, stdin string, args ...string) outcome {
-	t.Helper()
-	return called(t, "/usr/bin/jeton", env, stdin, args...)
-}
-
-func called(t *testing.T, name string, env []string, stdin string, args ...string) outcome {
-	t.Helper()
-	var stdout, stderr bytes.Buffer
-	code := commandtest.Run(t, append([]string{name}, args...), strings.NewReader(stdin), &stdout, &stderr, env)
-	return outcome{code, stdout.String(), stderr.String()}
-}
-
-func (o outcome) expect(t *testing.T, code int, stdout, stderr string) {
-	t.Helper()
-	programtest.Outcome{Code: o.code, Stdout: o.stdout, Stderr: o.stderr}.Expect(t, code, stdout, stderr)
-}
 
 func TestWrongUseIsExitCode64(t *testing.T) {
 	tests := map[string]struct {
@@ -90,7 +55,7 @@ func TestWrongUseIsExitCode64(t *testing.T) {
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			jeton(t, nil, "", test.args...).expect(t, exitUsage, "", test.stderr)
+			commandtest.Jeton(t, nil, "", test.args...).Expect(t, exit.Usage, "", test.stderr)
 		})
 	}
 }
@@ -116,14 +81,14 @@ func TestEveryCommandThatPrintsDataHasAnOutputFormat(t *testing.T) {
 
 func TestHelpSucceeds(t *testing.T) {
 	for _, args := range [][]string{{"help"}, {"--help"}, {"node", "list", "-h"}, {"help", "token", "create"}, {"service-tokens", "-h"}} {
-		if o := jeton(t, nil, "", args...); o.code != exitOK || !strings.Contains(o.stdout, "Usage:") || o.stderr != "" {
+		if o := commandtest.Jeton(t, nil, "", args...); o.Code != exit.OK || !strings.Contains(o.Stdout, "Usage:") || o.Stderr != "" {
 			t.Errorf("%v: %+v", args, o)
 		}
 	}
 }
 
 func TestHelpShowsTheCommandsInGroups(t *testing.T) {
-	help := jeton(t, nil, "", "--help").stdout
+	help := commandtest.Jeton(t, nil, "", "--help").Stdout
 	if firstScreen := strings.Join(strings.Split(help, "\n")[:24], "\n"); !strings.Contains(firstScreen, "\nGet started:\n  dev ") {
 		t.Error(help)
 	}
@@ -136,22 +101,22 @@ func TestHelpShowsTheCommandsInGroups(t *testing.T) {
 
 func TestCompletionSupportsEveryShell(t *testing.T) {
 	for _, shell := range []string{"bash", "zsh", "fish", "powershell"} {
-		if o := jeton(t, nil, "", "completion", shell); o.code != exitOK || !strings.Contains(o.stdout, "jeton") {
-			t.Errorf("%s: exit code %d, %s", shell, o.code, o.stderr)
+		if o := commandtest.Jeton(t, nil, "", "completion", shell); o.Code != exit.OK || !strings.Contains(o.Stdout, "jeton") {
+			t.Errorf("%s: exit code %d, %s", shell, o.Code, o.Stderr)
 		}
 	}
 }
 
 func TestVersionIsOneLine(t *testing.T) {
-	o := jeton(t, nil, "", "version")
-	if o.code != exitOK || !strings.HasPrefix(o.stdout, "jeton dev (feature level ") || !strings.Contains(o.stdout, ", "+runtime.Version()+", ") || strings.Count(o.stdout, "\n") != 1 {
+	o := commandtest.Jeton(t, nil, "", "version")
+	if o.Code != exit.OK || !strings.HasPrefix(o.Stdout, "jeton dev (feature level ") || !strings.Contains(o.Stdout, ", "+runtime.Version()+", ") || strings.Count(o.Stdout, "\n") != 1 {
 		t.Errorf("%+v", o)
 	}
 }
 
 func TestTheManualHasAPageForEachVisibleCommand(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "man1")
-	jeton(t, nil, "", "man", dir).expect(t, exitOK, "", "")
+	commandtest.Jeton(t, nil, "", "man", dir).Expect(t, exit.OK, "", "")
 	names := []string{"jeton", "jeton-start", "jeton-node-list", "jeton-service-tokens-create", "jeton-users-useradd", "jeton-completion-bash"}
 	for _, name := range names {
 		if _, err := os.Stat(filepath.Join(dir, name+".1")); err != nil {
@@ -167,8 +132,8 @@ func TestTheManualHasAPageForEachVisibleCommand(t *testing.T) {
 
 func TestAManualPageHasTheHelpText(t *testing.T) {
 	dir := t.TempDir()
-	jeton(t, nil, "", "man", dir).expect(t, exitOK, "", "")
-	page := readFile(t, filepath.Join(dir, "jeton-node-join-token.1"))
+	commandtest.Jeton(t, nil, "", "man", dir).Expect(t, exit.OK, "", "")
+	page := testkit.ReadFile(t, filepath.Join(dir, "jeton-node-join-token.1"))
 	for _, want := range []string{
 		`jeton-node-join-token - Create a token`,
 		".EX\njeton node join-token > token\n", // an example keeps its lines
@@ -181,10 +146,10 @@ func TestAManualPageHasTheHelpText(t *testing.T) {
 }
 
 func TestHelpDoesNotShowTheManCommand(t *testing.T) {
-	if o := jeton(t, nil, "", "--help"); strings.Contains(o.stdout, "manual") {
-		t.Error(o.stdout)
+	if o := commandtest.Jeton(t, nil, "", "--help"); strings.Contains(o.Stdout, "manual") {
+		t.Error(o.Stdout)
 	}
-	jeton(t, nil, "", "man").expect(t, exitUsage, "", "DIRECTORY is missing")
+	commandtest.Jeton(t, nil, "", "man").Expect(t, exit.Usage, "", "DIRECTORY is missing")
 }
 
 func TestManFailsWithoutADirectory(t *testing.T) {
@@ -192,7 +157,7 @@ func TestManFailsWithoutADirectory(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	jeton(t, nil, "", "man", filepath.Join(file, "man1")).expect(t, exitFailed, "", "not a directory")
+	commandtest.Jeton(t, nil, "", "man", filepath.Join(file, "man1")).Expect(t, exit.Failed, "", "not a directory")
 }
 
 func TestGroffAcceptsTheManualPages(t *testing.T) {
@@ -201,7 +166,7 @@ func TestGroffAcceptsTheManualPages(t *testing.T) {
 		t.Skip("groff is not installed")
 	}
 	dir := t.TempDir()
-	jeton(t, nil, "", "man", dir).expect(t, exitOK, "", "")
+	commandtest.Jeton(t, nil, "", "man", dir).Expect(t, exit.OK, "", "")
 	pages, err := filepath.Glob(filepath.Join(dir, "*.1"))
 	if err != nil || len(pages) == 0 {
 		t.Fatal(pages, err)

@@ -11,6 +11,8 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/program"
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
@@ -78,7 +80,7 @@ func TestAWrongCommandLineNamesTheMistake(t *testing.T) {
 			{"proxy a/b=8001 curl --silent", "put -- before that command"},
 			{"dev go test -run", "put -- before that command"},
 		} {
-			jeton(t, nil, "", typed(mistake[0])...).expect(t, exitUsage, "", mistake[1])
+			commandtest.Jeton(t, nil, "", typed(mistake[0])...).Expect(t, exit.Usage, "", mistake[1])
 		}
 	})
 }
@@ -90,8 +92,8 @@ func TestNoCommandOnlyCountsItsArguments(t *testing.T) {
 			if cmd.ValidateArgs(args) == nil {
 				continue
 			}
-			o := jeton(t, nil, "", append(strings.Fields(cmd.CommandPath())[1:], args...)...)
-			if o.code != exitUsage || strings.Contains(o.stderr, "arg(s)") || strings.Contains(o.stderr, "unknown command") {
+			o := commandtest.Jeton(t, nil, "", append(strings.Fields(cmd.CommandPath())[1:], args...)...)
+			if o.Code != exit.Usage || strings.Contains(o.Stderr, "arg(s)") || strings.Contains(o.Stderr, "unknown command") {
 				t.Errorf("%s %v: %+v", cmd.CommandPath(), args, o)
 			}
 		}
@@ -103,7 +105,7 @@ func TestAWrongCommandLineHidesWhatCouldBeASecret(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		hides := func(env []string, secret string, lines ...string) {
 			for _, line := range lines {
-				if o := jeton(t, env, "", typed(strings.ReplaceAll(line, "@@", secret))...); o.code != exitUsage || strings.Contains(o.stderr, secret) {
+				if o := commandtest.Jeton(t, env, "", typed(strings.ReplaceAll(line, "@@", secret))...); o.Code != exit.Usage || strings.Contains(o.Stderr, secret) {
 					t.Errorf("%s: %+v", line, o)
 				}
 			}
@@ -125,13 +127,13 @@ func TestAWrongCommandLineHidesWhatCouldBeASecret(t *testing.T) {
 func TestARefusedChangeNamesTheMistake(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := operatorAt(t, nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}}).Nodes[0])
-		o.must("account", "create", "shop/web")
-		o.must("token", "create", "shop/web/host1")
-		o.must("service", "create", "shop/bare", "--rule", "web: accounts=shop/web")
-		o.must("service", "create", "shop/orders", "--service-url", "https://orders.example")
-		file := func(content string) string { return "'" + savedAs(t, content) + "'" }
-		dir, export, password := "'"+t.TempDir()+"'", file(o.must("export")), file("a-new-password")
+		o := commandtest.OperatorAt(t, nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}}).Nodes[0])
+		o.Must("account", "create", "shop/web")
+		o.Must("token", "create", "shop/web/host1")
+		o.Must("service", "create", "shop/bare", "--rule", "web: accounts=shop/web")
+		o.Must("service", "create", "shop/orders", "--service-url", "https://orders.example")
+		file := func(content string) string { return "'" + testkit.TempFile(t, content) + "'" }
+		dir, export, password := "'"+t.TempDir()+"'", file(o.Must("export")), file("a-new-password")
 		enrolled := t.TempDir()
 		if err := os.WriteFile(filepath.Join(enrolled, "token"), nil, 0o600); err != nil {
 			t.Fatal(err)
@@ -170,7 +172,7 @@ func TestARefusedChangeNamesTheMistake(t *testing.T) {
 			{"whoami --token unknown", "account may be disabled"},
 			{"apply -f " + file("services: {shop/b: {allow: [{accounts: shop/web}]}}"), "give each rule a name"},
 			{"apply -f " + file("accounts: [shop/b]"), "not a list"},
-			{"apply -f " + file(o.must("backup", "save", "-")), "jeton export --from-backup"},
+			{"apply -f " + file(o.Must("backup", "save", "-")), "jeton export --from-backup"},
 			{"export shpo", `did you mean "shop"?`},
 			{"export billing", "check its spelling"},
 			{"backup restore --dry-run " + export, "jeton apply -f"},
@@ -189,9 +191,9 @@ func TestARefusedChangeNamesTheMistake(t *testing.T) {
 			{"role delete viewer", "jeton role create"},
 			{"account create elastic/web", "choose a different namespace"},
 			{"role create a --file " + file(`{"clutser":[]}`), "jeton role show superuser"},
-			{"proxy shop/bare=0 --token-file " + file(o.must("token", "create", "shop/web")), "--service-url"},
+			{"proxy shop/bare=0 --token-file " + file(o.Must("token", "create", "shop/web")), "--service-url"},
 		} {
-			o.run(typed(mistake[0])...).expect(t, exitFailed, "", mistake[1])
+			o.Jeton(typed(mistake[0])...).Expect(t, exit.Failed, "", mistake[1])
 		}
 	})
 }
@@ -199,9 +201,9 @@ func TestARefusedChangeNamesTheMistake(t *testing.T) {
 func TestAUselessInputIsAcceptedWithAWarning(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := operatorAt(t, nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}}).Nodes[0])
-		o.must("account", "create", "shop/old")
-		o.must("account", "disable", "shop/old")
+		o := commandtest.OperatorAt(t, nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}}).Nodes[0])
+		o.Must("account", "create", "shop/old")
+		o.Must("account", "disable", "shop/old")
 		const gateway = "gateway nginx --upstream http://127.0.0.1:8080 --require account=shop/a --require account=shop/b"
 		for _, mistake := range [][2]string{
 			{"token create shop/old/a", "jeton account enable shop/old"},
@@ -225,8 +227,8 @@ func TestAUselessInputIsAcceptedWithAWarning(t *testing.T) {
 			{gateway + " --listen 443", "plain HTTP"},
 			{"role-mapping create staff --group staff --role editor", "no access to Jeton"},
 		} {
-			if got := o.run(typed(mistake[0])...); got.code != exitOK || !strings.Contains(got.stderr, mistake[1]) {
-				t.Errorf("%s: exit code %d, want %q in\n%s", mistake[0], got.code, mistake[1], got.stderr)
+			if got := o.Jeton(typed(mistake[0])...); got.Code != exit.OK || !strings.Contains(got.Stderr, mistake[1]) {
+				t.Errorf("%s: exit code %d, want %q in\n%s", mistake[0], got.Code, mistake[1], got.Stderr)
 			}
 		}
 	})
@@ -235,21 +237,21 @@ func TestAUselessInputIsAcceptedWithAWarning(t *testing.T) {
 func TestADateWorksInPlaceOfADuration(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
+		o := commandtest.NewOperator(t)
 		day := func(n int) string { return time.Now().AddDate(0, 0, n).Format(time.DateOnly) }
-		o.must("account", "create", "shop/web")
-		o.must("token", "create", "shop/web/host1", "--expires", day(10))
+		o.Must("account", "create", "shop/web")
+		o.Must("token", "create", "shop/web/host1", "--expires", day(10))
 		for filter, listed := range map[string]bool{"--expiring=" + day(11): true, "--expiring=" + day(9): false, "--unused=" + day(-2): false} {
-			if list := o.must("token", "list", filter); strings.Contains(list, day(10)) != listed {
+			if list := o.Must("token", "list", filter); strings.Contains(list, day(10)) != listed {
 				t.Errorf("%s:\n%s", filter, list)
 			}
 		}
-		o.must("token", "rotate", "shop/web/host1", "--grace", day(2)+" 13:00")
-		o.must("node", "join-token", "--expires", day(2))
-		o.must("trust", "list", "--unused", day(-2))
-		o.must("issuer", "list", "--unused", day(-2))
+		o.Must("token", "rotate", "shop/web/host1", "--grace", day(2)+" 13:00")
+		o.Must("node", "join-token", "--expires", day(2))
+		o.Must("trust", "list", "--unused", day(-2))
+		o.Must("issuer", "list", "--unused", day(-2))
 		for _, line := range []string{"create shop/web/a --enroll", "create shop/web/b --renewable", "rotate shop/web/b"} {
-			if got := o.run(typed("token " + line + " --expires " + day(10))...); !regexp.MustCompile(`can outlive .* each secret lasts 2\d\d\.\d hours`).MatchString(got.stderr) {
+			if got := o.Jeton(typed("token " + line + " --expires " + day(10))...); !regexp.MustCompile(`can outlive .* each secret lasts 2\d\d\.\d hours`).MatchString(got.Stderr) {
 				t.Errorf("%s: %+v", line, got)
 			}
 		}
@@ -259,20 +261,20 @@ func TestADateWorksInPlaceOfADuration(t *testing.T) {
 func TestTheHelpIsEnoughToCreateAReadOnlyUser(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
-		help := o.must("user", "create", "--help")
+		o := commandtest.NewOperator(t)
+		help := o.Must("user", "create", "--help")
 		example := regexp.MustCompile(`echo '(.*)' \| jeton (.*)\n +jeton (.*)`).FindStringSubmatch(help)
 		if example == nil {
 			t.Fatal(help)
 		}
-		jeton(t, o.env, example[1], typed(example[2])...).expect(t, exitOK, "read-only was created\n", "")
-		o.must(typed(example[3])...)
-		o.run("user", "create", "kim", "--role", "read_security").expect(t, exitOK, "kim was created\n", "is a privilege")
+		commandtest.Jeton(t, o.Env, example[1], typed(example[2])...).Expect(t, exit.OK, "read-only was created\n", "")
+		o.Must(typed(example[3])...)
+		o.Jeton("user", "create", "kim", "--role", "read_security").Expect(t, exit.OK, "kim was created\n", "is a privilege")
 
-		o.env = append(o.env[:2:2], "JETON_USER=ann", "JETON_PASSWORD=a-new-password")
+		o.Terminal = o.As("ann", "a-new-password")
 		for _, group := range []string{"service", "token", "user", "node", "fleet"} {
-			o.must(group, "list")
+			o.Must(group, "list")
 		}
-		o.run("account", "create", "shop/web").expect(t, exitFailed, "", "403")
+		o.Jeton("account", "create", "shop/web").Expect(t, exit.Failed, "", "403")
 	})
 }

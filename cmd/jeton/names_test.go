@@ -3,61 +3,16 @@ package main
 import (
 	"encoding/json"
 	"net/http"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 	"jeton/internal/text/safetext"
 	"jeton/node/nodetest"
 )
-
-// operator runs commands as elastic against a node in this process.
-type operator struct {
-	t    *testing.T
-	node *nodetest.Node
-	env  []string
-}
-
-func newOperator(t *testing.T) operator { return operatorAt(t, nodetest.Start(t, 1).Nodes[0]) }
-
-func operatorAt(t *testing.T, n *nodetest.Node) operator {
-	ca := filepath.Join(n.Dir, "data", "ca.crt")
-	return operator{t, n, []string{"JETON_URL=" + n.URL(), "JETON_CACERT=" + ca, "JETON_PASSWORD=" + nodetest.Password}}
-}
-
-// run runs a command. Like nodetest's Do, it retries a 503 only on the real clock.
-func (o operator) run(args ...string) outcome {
-	o.t.Helper()
-	var got outcome
-	testkit.Eventually(o.t, "a decision", func() bool {
-		got = jeton(o.t, o.env, "a-new-password\n", args...)
-		return testkit.IsVirtual(o.t) || got.code != exitFailed || !strings.Contains(got.stderr, "(HTTP 503)")
-	})
-	return got
-}
-
-func (o operator) must(args ...string) string {
-	o.t.Helper()
-	got := o.run(args...)
-	if got.code != exitOK {
-		o.t.Fatalf("jeton %q: %+v", args, got)
-	}
-	return got.stdout
-}
-
-// paste lets sh read the command at the end of a message, and runs it.
-func (o operator) paste(message string) string {
-	o.t.Helper()
-	_, line, _ := strings.Cut(message, ": jeton ")
-	words, err := exec.Command("sh", "-c", `printf '%s\0' `+line).Output()
-	if err != nil {
-		o.t.Fatalf("the command in %q: %v", message, err)
-	}
-	return o.must(strings.Split(strings.TrimSuffix(string(words), "\x00"), "\x00")...)
-}
 
 type listedUser struct {
 	Username string
@@ -65,11 +20,11 @@ type listedUser struct {
 	Enabled  bool
 }
 
-func (o operator) user(name string) (u listedUser) {
-	o.t.Helper()
+func userNamed(o commandtest.Operator, name string) (u listedUser) {
+	o.Helper()
 	var list struct{ Users []listedUser }
-	if err := json.Unmarshal([]byte(o.must("user", "list", "-o", "json")), &list); err != nil {
-		o.t.Fatal(err)
+	if err := json.Unmarshal([]byte(o.Must("user", "list", "-o", "json")), &list); err != nil {
+		o.Fatal(err)
 	}
 	if i := slices.IndexFunc(list.Users, func(u listedUser) bool { return u.Username == name }); i >= 0 {
 		return list.Users[i]
@@ -80,29 +35,29 @@ func (o operator) user(name string) (u listedUser) {
 func TestEveryAcceptedNameWorksAndTouchesNothingElse(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
-		o.must("role", "create", "kim")
-		o.must("user", "create", "kim", "--role", "kim")
-		users, roles := o.must("user", "list"), o.must("role", "list")
+		o := commandtest.NewOperator(t)
+		o.Must("role", "create", "kim")
+		o.Must("user", "create", "kim", "--role", "kim")
+		users, roles := o.Must("user", "list"), o.Must("role", "list")
 		for _, name := range []string{
 			"CN=kim,OU=x", "kim,superuser", "kim,", ",", "read only", `it's "$HOME"`, `"kim"`, "k%69m", "kim/_disable", "*", "kim?", "kim#1", "a+b",
 			"-h", ".", "..", "_privileges", "_password", "_has_privileges", "_all",
 		} {
-			o.paste(o.run("role", "show", "--", name).stderr)
-			o.run("role", "create", "--", name).expect(t, exitFailed, "", "already exists")
-			o.must("role", "show", "--", name)
+			o.Paste(o.Jeton("role", "show", "--", name).Stderr)
+			o.Jeton("role", "create", "--", name).Expect(t, exit.Failed, "", "already exists")
+			o.Must("role", "show", "--", name)
 
-			o.paste(o.run("user", "disable", "--", name).stderr)
-			o.must("user", "disable", "--", name)
-			o.run("user", "create", "--", name).expect(t, exitFailed, "", "already exists")
-			o.run("user", "create", "--replace", "--role", name, "--role", "viewer,kim", "--", name).expect(t, exitOK, name+" was replaced\n", "the built-in role viewer")
-			o.must("user", "password", "--", name)
-			if u := o.user(name); u.Enabled || !slices.Equal(u.Roles, []string{name, "viewer", "kim"}) {
+			o.Paste(o.Jeton("user", "disable", "--", name).Stderr)
+			o.Must("user", "disable", "--", name)
+			o.Jeton("user", "create", "--", name).Expect(t, exit.Failed, "", "already exists")
+			o.Jeton("user", "create", "--replace", "--role", name, "--role", "viewer,kim", "--", name).Expect(t, exit.OK, name+" was replaced\n", "the built-in role viewer")
+			o.Must("user", "password", "--", name)
+			if u := userNamed(o, name); u.Enabled || !slices.Equal(u.Roles, []string{name, "viewer", "kim"}) {
 				t.Errorf("user %s is %+v", name, u)
 			}
-			o.must("user", "delete", "--", name)
-			o.must("role", "delete", "--", name)
-			if o.must("user", "list") != users || o.must("role", "list") != roles {
+			o.Must("user", "delete", "--", name)
+			o.Must("role", "delete", "--", name)
+			if o.Must("user", "list") != users || o.Must("role", "list") != roles {
 				t.Fatalf("the name %s has changed another user or role", name)
 			}
 		}
@@ -112,20 +67,20 @@ func TestEveryAcceptedNameWorksAndTouchesNothingElse(t *testing.T) {
 func TestACommaInAPathIsPartOfANameAndSeparatesNames(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
+		o := commandtest.NewOperator(t)
 		for _, kind := range []string{"user", "role"} {
 			for _, name := range []string{"a", "b", "c,d"} {
-				o.must(kind, "create", name)
+				o.Must(kind, "create", name)
 			}
 			for list, want := range map[string][]string{"a,b": {"a", "b"}, "a%2Cb": {"a", "b"}, "c,d": {"c,d"}, "c%2Cd": {"c,d"}} {
-				found := o.node.Do(http.MethodGet, "/_security/"+kind+"/"+list, "").JSON(t)
+				found := o.Node.Do(http.MethodGet, "/_security/"+kind+"/"+list, "").JSON(t)
 				if len(found) != len(want) || slices.ContainsFunc(want, func(name string) bool { return found[name] == nil }) {
 					t.Errorf("%s %s: %v", kind, list, found)
 				}
 			}
 		}
-		o.must("account", "create", "apps/ci", "--role", "c,d", "--role", `"not,yet"`, "--role", "a,b")
-		if shown := o.must("account", "show", "apps/ci"); !strings.Contains(shown, `"c,d"`) || !strings.Contains(shown, `"not,yet"`) || strings.Contains(shown, `"a,b"`) {
+		o.Must("account", "create", "apps/ci", "--role", "c,d", "--role", `"not,yet"`, "--role", "a,b")
+		if shown := o.Must("account", "show", "apps/ci"); !strings.Contains(shown, `"c,d"`) || !strings.Contains(shown, `"not,yet"`) || strings.Contains(shown, `"a,b"`) {
 			t.Error(shown)
 		}
 	})
@@ -134,21 +89,21 @@ func TestACommaInAPathIsPartOfANameAndSeparatesNames(t *testing.T) {
 func TestAnOfferedCommandReachesTheSameCluster(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
-		o.env[0] = "JETON_URL=http://127.0.0.1:1"
+		o := commandtest.NewOperator(t)
+		o.Env[0] = "JETON_URL=http://127.0.0.1:1"
 		offered := func(args ...string) string {
-			return o.run(append([]string{"--url", o.node.URL()}, args...)...).stderr
+			return o.Jeton(append([]string{"--url", o.Node.URL()}, args...)...).Stderr
 		}
-		o.paste(offered("token", "create", "apps/ci"))
-		o.paste(offered("token", "rotate", "--", "apps/ci", "-h"))
-		o.paste(offered("token", "create", "--", "apps/ci", "-h"))
-		if list := o.paste(offered("token", "revoke", "apps/ci", "other")); !strings.Contains(list, "\n-h ") {
+		o.Paste(offered("token", "create", "apps/ci"))
+		o.Paste(offered("token", "rotate", "--", "apps/ci", "-h"))
+		o.Paste(offered("token", "create", "--", "apps/ci", "-h"))
+		if list := o.Paste(offered("token", "revoke", "apps/ci", "other")); !strings.Contains(list, "\n-h ") {
 			t.Error(list)
 		}
 		if note := offered("token", "revoke", "apps/ci", "-h"); !strings.Contains(note, "nothing was done") {
 			t.Errorf("a name that is taken for -h: %q", note)
 		}
-		if done := o.paste(offered("account", "delete", "apps/ci")); done != "apps/ci was deleted\n" {
+		if done := o.Paste(offered("account", "delete", "apps/ci")); done != "apps/ci was deleted\n" {
 			t.Error(done)
 		}
 	})
@@ -158,22 +113,22 @@ func TestNothingPrintedCanControlATerminal(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		const hostile = "a\u009b31m\u202e\x1b\x7f"
-		o := newOperator(t)
-		o.must("account", "create", "apps/ci", "--description", hostile)
+		o := commandtest.NewOperator(t)
+		o.Must("account", "create", "apps/ci", "--description", hostile)
 		description, _ := json.Marshal(hostile)
-		o.node.Do(http.MethodPut, "/_security/role/r", `{"description":`+string(description)+`}`)
+		o.Node.Do(http.MethodPut, "/_security/role/r", `{"description":`+string(description)+`}`)
 		for _, args := range [][]string{
 			{"account", "list"}, {"account", "list", "-o", "json"}, {"account", "show", "apps/ci", "-o", "json"},
 			{"role", "show", "r"}, {"role", "list", "-o", "json"}, {"role", "show", hostile}, {"role", "create", "x", "--file", hostile},
 			{"token", "revoke", "apps/ci", hostile}, {"status", "--\u202e"}, {"users", "\u202e"},
 		} {
-			got := o.run(args...)
-			if all := strings.ReplaceAll(got.stdout+got.stderr, "\n", ""); all == "" || strings.ContainsFunc(all, safetext.Hidden) {
+			got := o.Jeton(args...)
+			if all := strings.ReplaceAll(got.Stdout+got.Stderr, "\n", ""); all == "" || strings.ContainsFunc(all, safetext.Hidden) {
 				t.Errorf("%q prints %q", args, all)
 			}
 		}
 		var a struct{ Description string }
-		if err := json.Unmarshal([]byte(o.must("account", "show", "apps/ci", "-o", "json")), &a); err != nil || a.Description != hostile {
+		if err := json.Unmarshal([]byte(o.Must("account", "show", "apps/ci", "-o", "json")), &a); err != nil || a.Description != hostile {
 			t.Errorf("the description is %q: %v", a.Description, err)
 		}
 	})
@@ -182,13 +137,13 @@ func TestNothingPrintedCanControlATerminal(t *testing.T) {
 func TestErrorsDoNotRepeatAMisplacedSecret(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
-		o.must("account", "create", "apps/ci")
-		bearer := strings.TrimSpace(o.must("token", "create", "apps/ci"))
+		o := commandtest.NewOperator(t)
+		o.Must("account", "create", "apps/ci")
+		bearer := strings.TrimSpace(o.Must("token", "create", "apps/ci"))
 		check := func(secret string, lines ...string) {
 			for _, line := range lines {
-				got := o.run(strings.Fields(strings.ReplaceAll(line, "@@", secret))...)
-				if got.code == exitOK || strings.Contains(got.stderr, secret[len(secret)-8:]) {
+				got := o.Jeton(strings.Fields(strings.ReplaceAll(line, "@@", secret))...)
+				if got.Code == exit.OK || strings.Contains(got.Stderr, secret[len(secret)-8:]) {
 					t.Errorf("%s: %+v", line, got)
 				}
 			}
@@ -209,9 +164,9 @@ func TestErrorsDoNotRepeatAMisplacedSecret(t *testing.T) {
 func TestAMissingFileIsNamedIfItsNameIsNoPassword(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o := newOperator(t)
+		o := commandtest.NewOperator(t)
 		for _, file := range []string{"token.txt", "secrets/kim.password", "./secrets/kim", "../no/such"} {
-			if got := o.run("user", "create", "kim", "--new-password-file", file); got.code != exitFailed || !strings.Contains(got.stderr, file) {
+			if got := o.Jeton("user", "create", "kim", "--new-password-file", file); got.Code != exit.Failed || !strings.Contains(got.Stderr, file) {
 				t.Errorf("%s: %+v", file, got)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/resource"
 	"jeton/internal/testing/testkit"
 )
@@ -42,8 +43,8 @@ func TestEveryKindOfRecordNamesNearMisses(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		exempt := map[string]bool{"role_mapping.metadata": true} // metadata decides nothing
-		w := newOwner(newOperator(t))
-		w.must("settings", "set", "oauth.issuer=https://jeton.example")
+		w := commandtest.NewOperator(t)
+		w.Must("settings", "set", "oauth.issuer=https://jeton.example")
 		for _, kind := range resource.Kinds {
 			path := kind.Path
 			for _, part := range kind.Example() {
@@ -62,14 +63,14 @@ func TestEveryKindOfRecordNamesNearMisses(t *testing.T) {
 						}
 						body[f.Key] = json.RawMessage(value)
 						text, _ := json.Marshal(body)
-						got := w.node.Do(http.MethodPut, path, string(text))
+						got := w.Node.Do(http.MethodPut, path, string(text))
 						if said := got.Body; !strings.Contains(said, want) && !exempt[kind.Name+"."+f.Key] {
 							t.Errorf("%s with %s: %s does not name %s: %s", kind.Name, f.Key, value, want, said)
 						}
 					}
 				}
 			}
-			if got := w.node.Do(http.MethodPut, path, kind.Examples[0]); got.Status >= 300 || strings.Contains(got.Body, "mistake") {
+			if got := w.Node.Do(http.MethodPut, path, kind.Examples[0]); got.Status >= 300 || strings.Contains(got.Body, "mistake") {
 				t.Fatalf("the example of %s: %d %s", kind.Name, got.Status, got.Body)
 			}
 		}
@@ -79,12 +80,12 @@ func TestEveryKindOfRecordNamesNearMisses(t *testing.T) {
 func TestANearMissIsNamedOnceAtItsLine(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w := newOwner(newOperator(t), "shop/web")
+		w := commandtest.NewOperator(t).WithAccounts("shop/web")
 		const file = "accounts:\n  shop/api:\n    roles: ['${ROLE}']\nservices:\n  shop/carts:\n    public: [\"/docs\\u200b\"]\n" +
 			"    allow:\n      web:\n        accounts: [shop/web]\n        paths: ['/carts\u00a0']\n"
 		for range 2 { // the second run changes nothing
-			w.warnsOnce(t, w.apply(file), ":3: account shop/api: the value [${ROLE}]", "U+200B", ":10: service shop/carts", "U+00A0, a no-break space")
+			warnsOnce(t, w, w.Apply(file), ":3: account shop/api: the value [${ROLE}]", "U+200B", ":10: service shop/carts", "U+00A0, a no-break space")
 		}
-		w.warnsOnce(t, w.do("account create shop/cron --role", "'read'"), "the quotes around it")
+		warnsOnce(t, w, w.Do("account create shop/cron --role", "'read'"), "the quotes around it")
 	})
 }

@@ -11,13 +11,16 @@ import (
 	"syscall"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
 
 // recoverNode runs `jeton node recover` on the data directory of the node.
-func recoverNode(p *process, flags ...string) outcome {
+func recoverNode(p *programtest.Process, flags ...string) commandtest.Outcome {
 	p.T.Helper()
-	return finish(p.T, command(p.T, append([]string{"node", "recover",
+	return programtest.Finish(p.T, programtest.Command(p.T, append([]string{"node", "recover",
 		"--config", filepath.Join(p.Dir, "config"), "-E", "path.data=" + filepath.Join(p.Dir, "data")}, flags...)...))
 }
 
@@ -30,7 +33,7 @@ func TestRecoverAsRootActsAsTheOwnerOfTheDisk(t *testing.T) {
 		t.Skip("only root can recover the disk of another account")
 	}
 	const account = 54321
-	p := newProcess(t, "node0")
+	p := programtest.NewProcess(t, "node0")
 	p.Start("--bootstrap")
 	p.Ready()
 	p.Kill()
@@ -38,7 +41,7 @@ func TestRecoverAsRootActsAsTheOwnerOfTheDisk(t *testing.T) {
 	if err := os.WriteFile(secret, []byte("root's"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	openTo(t, p.Dir)
+	testkit.OpenToOthers(t, p.Dir)
 	planted := filepath.Join(data, "raft", "end.json")
 	if err := errors.Join(os.RemoveAll(planted), os.Symlink(secret, planted)); err != nil {
 		t.Fatal(err)
@@ -49,7 +52,7 @@ func TestRecoverAsRootActsAsTheOwnerOfTheDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	recoverNode(p, "--confirm").expect(t, exitFailed, "", "permission denied")
+	recoverNode(p, "--confirm").Expect(t, exit.Failed, "", "permission denied")
 	if err := os.Remove(planted); err != nil {
 		t.Fatal(err)
 	}
@@ -57,13 +60,13 @@ func TestRecoverAsRootActsAsTheOwnerOfTheDisk(t *testing.T) {
 	if err := errors.Join(os.Chown(snapshots, 0, 0), os.Chmod(snapshots, 0o755), os.Mkdir(lostAndFound, 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	if dry := recoverNode(p); dry.code != exitFailed || !strings.Contains(dry.stdout, "last term") || !strings.Contains(dry.stderr, snapshots) {
+	if dry := recoverNode(p); dry.Code != exit.Failed || !strings.Contains(dry.Stdout, "last term") || !strings.Contains(dry.Stderr, snapshots) {
 		t.Errorf("the dry run, while root owns the snapshots: %+v", dry)
 	}
 	if err := os.Chown(snapshots, account, account); err != nil {
 		t.Fatal(err)
 	}
-	if done := recoverNode(p, "--confirm"); done.code != exitOK {
+	if done := recoverNode(p, "--confirm"); done.Code != exit.OK {
 		t.Errorf("%+v", done)
 	}
 	if err := os.Remove(lostAndFound); err != nil {
@@ -91,7 +94,7 @@ func TestRecoverAsRootRefusesADirectoryThatOthersCanWrite(t *testing.T) {
 	if err := os.Chmod(dir, 0o1777); err != nil { // as /tmp
 		t.Fatal(err)
 	}
-	jeton(t, nil, "", "node", "recover", "--config", t.TempDir(), "-E", "path.data="+dir).expect(t, exitFailed, "", "users other than root can write to it")
+	commandtest.Jeton(t, nil, "", "node", "recover", "--config", t.TempDir(), "-E", "path.data="+dir).Expect(t, exit.Failed, "", "users other than root can write to it")
 }
 
 func TestToolsRunByRootActAsTheOwnerOfTheConfigDirectory(t *testing.T) {
@@ -113,7 +116,7 @@ func TestToolsRunByRootActAsTheOwnerOfTheConfigDirectory(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			openTo(t, dir)
+			testkit.OpenToOthers(t, dir)
 			link := filepath.Join(config, name)
 			if err := os.Symlink(filepath.Join(root, "new"), link); err != nil {
 				t.Fatal(err)
@@ -123,14 +126,14 @@ func TestToolsRunByRootActAsTheOwnerOfTheConfigDirectory(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			call := func() outcome {
+			call := func() commandtest.Outcome {
 				var words []string
 				for _, word := range args {
 					words = append(words, strings.Replace(word, "DIR", config, 1))
 				}
-				return finish(t, command(t, words...))
+				return programtest.Finish(t, programtest.Command(t, words...))
 			}
-			if o := call(); o.code == exitOK {
+			if o := call(); o.Code == exit.OK {
 				t.Errorf("through the link: %+v", o)
 			}
 			if entries, err := os.ReadDir(root); err != nil || len(entries) > 0 {
@@ -139,24 +142,12 @@ func TestToolsRunByRootActAsTheOwnerOfTheConfigDirectory(t *testing.T) {
 			if err := os.Remove(link); err != nil {
 				t.Fatal(err)
 			}
-			if o := call(); o.code != exitOK {
+			if o := call(); o.Code != exit.OK {
 				t.Errorf("without the link: %+v", o)
 			}
 			if info, err := os.Stat(link); err != nil || info.Sys().(*syscall.Stat_t).Uid != account {
 				t.Errorf("the file does not belong to the owner of the directory: %v", err)
 			}
 		})
-	}
-}
-
-// openTo lets other accounts reach a temporary directory.
-func openTo(t *testing.T, dir string) {
-	t.Helper()
-	// With GOTMPDIR, the directories of tests are not below os.TempDir.
-	shared := filepath.Dir(filepath.Dir(t.TempDir()))
-	for ; strings.HasPrefix(dir, shared+"/"); dir = filepath.Dir(dir) {
-		if err := os.Chmod(dir, 0o755); err != nil {
-			t.Fatal(err)
-		}
 	}
 }

@@ -2,24 +2,23 @@ package main
 
 import (
 	"encoding/base64"
-	"io"
-	"log"
 	"testing"
-)
 
-func silent() *log.Logger { return log.New(io.Discard, "", 0) }
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+)
 
 const members = `{"cluster_name":"jeton","consistency":"lease","level":1,"nodes":[
  {"id":"a1","name":"node0","role":"voter","leader":true,"answers":true,"version":"1.0.0","transport_address":"127.0.0.1:9300","http_address":"127.0.0.1:9200","index":42,"lease_left_in_millis":4000,"level":2,"state":"leader","lag":0,"last_contact_in_millis":120,"certificate_expires":"2031-01-02T03:04:05Z","later":1},
  {"id":"b2","name":"node1","role":"nonvoter","leader":false,"answers":false,"version":"","transport_address":"127.0.0.1:9301","http_address":"127.0.0.1:9201","index":0,"state":"silent","lag":null,"last_contact_in_millis":61900,"certificate_expires":null}]}`
 
 func TestNodeListIsATableOrJSON(t *testing.T) {
-	a := newAPI(t, map[string]string{"GET /_jeton/nodes": members})
-	a.run(t, "node", "list").expect(t, exitOK, ""+
+	a := commandtest.NewStub(t, map[string]string{"GET /_jeton/nodes": members})
+	a.Run(t, "node", "list").Expect(t, exit.OK, ""+
 		"NAME   ROLE      STATE   LAG  CONTACT  VERSION  TRANSPORT       HTTP            CERTIFICATE  ID\n"+
 		"node0  voter     leader  0    120ms    1.0.0    127.0.0.1:9300  127.0.0.1:9200  2031-01-02   a1\n"+
 		"node1  nonvoter  silent  -    1m1s     -        127.0.0.1:9301  127.0.0.1:9201  -            b2\n", "")
-	a.run(t, "node", "list", "-o", "json").expect(t, exitOK, `{
+	a.Run(t, "node", "list", "-o", "json").Expect(t, exit.OK, `{
   "cluster_name": "jeton",
   "nodes": [
     {
@@ -64,27 +63,27 @@ func TestNodeListIsATableOrJSON(t *testing.T) {
 }
 
 func TestJoinTokenIsAloneOnStdout(t *testing.T) {
-	a := newAPI(t, map[string]string{"POST /_jeton/join_token": `{"join_token":"jt1.abc","expires":"2030-01-02T03:04:05Z"}`})
-	a.run(t, "node", "join-token").expect(t, exitOK, "jt1.abc\n", "valid for one node, until 2030-01-02T")
-	if got := a.lastRequest(); got != "POST /_jeton/join_token" {
+	a := commandtest.NewStub(t, map[string]string{"POST /_jeton/join_token": `{"join_token":"jt1.abc","expires":"2030-01-02T03:04:05Z"}`})
+	a.Run(t, "node", "join-token").Expect(t, exit.OK, "jt1.abc\n", "valid for one node, until 2030-01-02T")
+	if got := a.LastRequest(); got != "POST /_jeton/join_token" {
 		t.Errorf("asked %s", got)
 	}
-	a.run(t, "node", "join-token", "-o", "json").expect(t, exitOK, "{\n  \"join_token\": \"jt1.abc\",\n  \"expires\": \"2030-01-02T03:04:05Z\"\n}\n", "valid for one node")
-	a.run(t, "node", "join-token", "--ttl", "30m")
-	if got := a.lastRequest(); got != `POST /_jeton/join_token {"ttl":"30m"}` {
+	a.Run(t, "node", "join-token", "-o", "json").Expect(t, exit.OK, "{\n  \"join_token\": \"jt1.abc\",\n  \"expires\": \"2030-01-02T03:04:05Z\"\n}\n", "valid for one node")
+	a.Run(t, "node", "join-token", "--ttl", "30m")
+	if got := a.LastRequest(); got != `POST /_jeton/join_token {"ttl":"30m"}` {
 		t.Errorf("asked %s", got)
 	}
 }
 
 func TestJoinTokenWarnsOfAddressesThatOtherMachinesCannotReach(t *testing.T) {
 	token := "jeton1." + base64.RawURLEncoding.EncodeToString([]byte(`{"ca":"ca","id":"id","secret":"secret","addr":["127.0.0.1:9300","10.0.0.7:9300"]}`))
-	a := newAPI(t, map[string]string{"POST /_jeton/join_token": `{"join_token":"` + token + `","expires":"2030-01-02T03:04:05Z"}`})
-	a.run(t, "node", "join-token").expect(t, exitOK, token+"\n", "warning: other machines cannot connect to 127.0.0.1:9300. ")
+	a := commandtest.NewStub(t, map[string]string{"POST /_jeton/join_token": `{"join_token":"` + token + `","expires":"2030-01-02T03:04:05Z"}`})
+	a.Run(t, "node", "join-token").Expect(t, exit.OK, token+"\n", "warning: other machines cannot connect to 127.0.0.1:9300. ")
 }
 
 func TestMembersAreChangedByName(t *testing.T) {
 	const ok = `{"acknowledged":true}`
-	a := newAPI(t, map[string]string{
+	a := commandtest.NewStub(t, map[string]string{
 		"DELETE /_jeton/nodes/node/1 é":     ok,
 		"POST /_jeton/nodes/_local/_leave":  ok,
 		"POST /_jeton/nodes/node1/_promote": ok,
@@ -105,8 +104,8 @@ func TestMembersAreChangedByName(t *testing.T) {
 		{[]string{"ca"}, "-----BEGIN CERTIFICATE-----\n", "", "GET /_jeton/ca"},
 	}
 	for _, test := range tests {
-		a.run(t, append([]string{"node"}, test.args...)...).expect(t, exitOK, test.stdout, test.stderr)
-		if got := a.lastRequest(); got != test.request {
+		a.Run(t, append([]string{"node"}, test.args...)...).Expect(t, exit.OK, test.stdout, test.stderr)
+		if got := a.LastRequest(); got != test.request {
 			t.Errorf("asked %s, want %s", got, test.request)
 		}
 	}
@@ -114,15 +113,15 @@ func TestMembersAreChangedByName(t *testing.T) {
 
 func TestCommandsSayWhenThereIsNothingToChange(t *testing.T) {
 	const ok = `{"acknowledged":true}`
-	a := newAPI(t, map[string]string{
+	a := commandtest.NewStub(t, map[string]string{
 		"GET /_jeton/nodes":                 `{"nodes":[{"name":"node1","role":"voter","leader":true},{"name":"node2","role":"replica"}]}`,
 		"POST /_jeton/nodes/node1/_promote": ok,
 		"POST /_jeton/nodes/node2/_demote":  ok,
 		"POST /_jeton/leadership/_transfer": ok,
 	})
-	a.run(t, "node", "transfer-leadership", "node1").expect(t, exitOK, "node1 is already the leader\n", "")
-	a.run(t, "node", "transfer-leadership", "node2").expect(t, exitOK, "leadership was transferred\n", "")
-	a.run(t, "node", "promote", "node1").expect(t, exitOK, "node1 is already a voter\n", "")
-	a.run(t, "node", "promote", "node1", "-o", "json").expect(t, exitOK, "{\n  \"name\": \"node1\",\n  \"result\": \"unchanged\"\n}\n", "")
-	a.run(t, "node", "demote", "node2").expect(t, exitOK, "node2 is already a replica\n", "")
+	a.Run(t, "node", "transfer-leadership", "node1").Expect(t, exit.OK, "node1 is already the leader\n", "")
+	a.Run(t, "node", "transfer-leadership", "node2").Expect(t, exit.OK, "leadership was transferred\n", "")
+	a.Run(t, "node", "promote", "node1").Expect(t, exit.OK, "node1 is already a voter\n", "")
+	a.Run(t, "node", "promote", "node1", "-o", "json").Expect(t, exit.OK, "{\n  \"name\": \"node1\",\n  \"result\": \"unchanged\"\n}\n", "")
+	a.Run(t, "node", "demote", "node2").Expect(t, exit.OK, "node2 is already a replica\n", "")
 }

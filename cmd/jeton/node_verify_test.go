@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/fsm"
 	"jeton/httpapi/response"
 	"jeton/internal/integrity"
@@ -20,23 +22,23 @@ import (
 )
 
 // verifies runs the command, and checks its exit code and that its output has the texts. Columns are one space apart.
-func (o operator) verifies(code int, texts ...string) {
-	o.t.Helper()
-	got := o.run("node", "verify")
-	said := strings.Join(strings.Fields(got.stdout+got.stderr), " ")
+func verifies(o commandtest.Operator, code int, texts ...string) {
+	o.Helper()
+	got := o.Jeton("node", "verify")
+	said := strings.Join(strings.Fields(got.Stdout+got.Stderr), " ")
 	for _, text := range texts {
-		if got.code != code || !strings.Contains(said, text) {
-			o.t.Errorf("want the exit code %d and %q: %+v", code, text, got)
+		if got.Code != code || !strings.Contains(said, text) {
+			o.Errorf("want the exit code %d and %q: %+v", code, text, got)
 		}
 	}
 }
 
 // verification runs the command with -o json.
-func (o operator) verification(code int) (v response.Verification) {
-	o.t.Helper()
-	got := o.run("node", "verify", "-o", "json")
-	if err := json.Unmarshal([]byte(got.stdout), &v); err != nil || got.code != code || v.Verified != (code == exitOK) {
-		o.t.Errorf("want the exit code %d: %+v, %v", code, got, err)
+func verification(o commandtest.Operator, code int) (v response.Verification) {
+	o.Helper()
+	got := o.Jeton("node", "verify", "-o", "json")
+	if err := json.Unmarshal([]byte(got.Stdout), &v); err != nil || got.Code != code || v.Verified != (code == exit.OK) {
+		o.Errorf("want the exit code %d: %+v, %v", code, got, err)
 	}
 	return v
 }
@@ -45,15 +47,15 @@ func TestVerifyPassesInAHealthyCluster(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.Start(t, 1)
-		admin := operatorAt(t, c.Leader())
-		admin.verifies(exitOK, "node0 intact agrees", "no other member to compare")
+		admin := commandtest.OperatorAt(t, c.Leader())
+		verifies(admin, exit.OK, "node0 intact agrees", "no other member to compare")
 
 		c.Add()
 		c.Add()
 		c.WaitReady()
-		admin.at(c.Follower()).verifies(exitOK, "NAME FILES STATE ID", "node0 intact agrees", "node1 intact agrees", "node2 intact agrees",
+		verifies(commandtest.OperatorAt(t, c.Follower()), exit.OK, "NAME FILES STATE ID", "node0 intact agrees", "node1 intact agrees", "node2 intact agrees",
 			"all 3 members have intact files and the same state")
-		if v := admin.verification(exitOK); len(v.Nodes) != 3 || v.Nodes[0].ID != c.Nodes[0].ID() {
+		if v := verification(admin, exit.OK); len(v.Nodes) != 3 || v.Nodes[0].ID != c.Nodes[0].ID() {
 			t.Errorf("%+v", v)
 		}
 	})
@@ -63,17 +65,17 @@ func TestVerifyFailsWhileAMemberIsStopped(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.Start(t, 3)
-		admin, stopped := operatorAt(t, c.Leader()), c.Follower()
+		admin, stopped := commandtest.OperatorAt(t, c.Leader()), c.Follower()
 		stopped.Stop()
-		admin.verifies(exitFailed, c.Leader().Name+" intact agrees", stopped.Name+" unchecked unchecked",
+		verifies(admin, exit.Failed, c.Leader().Name+" intact agrees", stopped.Name+" unchecked unchecked",
 			stopped.Name+" was not verified: it does not answer", integrity.Runbook)
-		if v := admin.verification(exitFailed); len(v.Nodes) != 3 || v.TimedOut {
+		if v := verification(admin, exit.Failed); len(v.Nodes) != 3 || v.TimedOut {
 			t.Errorf("%+v", v)
 		}
 
 		stopped.Restart()
 		c.WaitReady()
-		admin.verifies(exitOK, "all 3 members")
+		verifies(admin, exit.OK, "all 3 members")
 	})
 }
 
@@ -81,13 +83,13 @@ func TestVerifyFindsAndRepairsAFlippedBitInARunningLog(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.Start(t, 3)
-		admin, n := operatorAt(t, c.Leader()), c.Follower()
+		admin, n := commandtest.OperatorAt(t, c.Leader()), c.Follower()
 		story.Create(t, n, "old-token")
 		story.Create(t, n, "later-token")
 		story.FlipIn(t, story.LogFile(n), "old-token")
 
-		admin.verifies(exitOK, n.Name+" repaired agrees", n.Name+" has repaired itself, and has lost nothing", "raft.db is damaged", "check its disk")
-		admin.verifies(exitOK, n.Name+" intact agrees")
+		verifies(admin, exit.OK, n.Name+" repaired agrees", n.Name+" has repaired itself, and has lost nothing", "raft.db is damaged", "check its disk")
+		verifies(admin, exit.OK, n.Name+" intact agrees")
 	})
 }
 
@@ -95,14 +97,14 @@ func TestVerifyNamesTheDamageOfAMemberThatIsNotRepaired(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.Start(t, 3)
-		admin, n := operatorAt(t, c.Leader()), c.Follower()
-		admin.must("settings", "set", "autopilot.repair=false")
+		admin, n := commandtest.OperatorAt(t, c.Leader()), c.Follower()
+		admin.Must("settings", "set", "autopilot.repair=false")
 		if err := os.Truncate(story.LogFile(n), 0); err != nil {
 			t.Fatal(err)
 		}
 		testkit.Eventually(t, "the leader to hear of the damage", func() bool { return story.Numbers(t, c.Leader())["jeton_cluster_members_damaged"] == 1 })
 
-		admin.verifies(exitFailed, n.Name+" damaged unchecked", n.Name+" has damage that it has not repaired", "raft.db is damaged", "autopilot.repair is false")
+		verifies(admin, exit.Failed, n.Name+" damaged unchecked", n.Name+" has damage that it has not repaired", "raft.db is damaged", "autopilot.repair is false")
 		n.Stop()
 	})
 }
@@ -114,7 +116,7 @@ func TestVerifyNamesTheKindsThatDifferAndNoDigest(t *testing.T) {
 		c := nodetest.StartWith(t, 3, nodetest.Options{Tune: func(_ string, o *node.Options) {
 			o.Version, o.Timing.SnapshotThreshold, o.Timing.SnapshotInterval = version, 8, 100*time.Millisecond
 		}})
-		admin, n := operatorAt(t, c.Leader()), c.Follower()
+		admin, n := commandtest.OperatorAt(t, c.Leader()), c.Follower()
 		story.Create(t, n, "kept-token")
 		created, _ := n.Fingerprint()
 		for i := range 10 {
@@ -130,12 +132,12 @@ func TestVerifyNamesTheKindsThatDifferAndNoDigest(t *testing.T) {
 		n.Restart()
 		c.WaitReady()
 
-		for _, at := range []operator{admin, admin.at(n)} {
-			at.verifies(exitFailed, c.Leader().Name+" intact agrees", n.Name+" intact differs",
+		for _, at := range []commandtest.Operator{admin, commandtest.OperatorAt(t, n)} {
+			verifies(at, exit.Failed, c.Leader().Name+" intact agrees", n.Name+" intact differs",
 				"the state of "+n.Name+" differs from that of other members, in service_token;", integrity.Runbook)
 		}
 		// A digest in hex or base64 is longer than any word. A member's id can be as long.
-		said := fmt.Sprint(admin.run("node", "verify"), admin.run("node", "verify", "-o", "json"), n.Do("POST", "/_jeton/nodes/_verify", "").Body)
+		said := fmt.Sprint(admin.Jeton("node", "verify"), admin.Jeton("node", "verify", "-o", "json"), n.Do("POST", "/_jeton/nodes/_verify", "").Body)
 		for _, member := range c.Nodes {
 			said = strings.ReplaceAll(said, member.ID(), "")
 			member.Drop() // their states would fail the test
@@ -164,7 +166,7 @@ func TestVerifyDuringAnUpgradeSaysToFinishIt(t *testing.T) {
 						o.Level = c.level
 					}
 				}})
-				operatorAt(t, cluster.Nodes[1]).verifies(exitFailed, c.says...)
+				verifies(commandtest.OperatorAt(t, cluster.Nodes[1]), exit.Failed, c.says...)
 			})
 		})
 	}
@@ -176,8 +178,8 @@ func TestConcurrentVerificationsAllPass(t *testing.T) {
 		c := nodetest.Start(t, 3)
 		var operators sync.WaitGroup
 		for i := range 6 {
-			admin := operatorAt(t, c.Nodes[i%3])
-			operators.Go(func() { admin.verifies(exitOK, "all 3 members") })
+			admin := commandtest.OperatorAt(t, c.Nodes[i%3])
+			operators.Go(func() { verifies(admin, exit.OK, "all 3 members") })
 		}
 		operators.Wait()
 	})
@@ -187,11 +189,11 @@ func TestVerifyEndsAtItsTimeout(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.StartWith(t, 3, nodetest.Options{Gates: true})
-		admin, slow := operatorAt(t, c.Leader()), c.Follower()
-		admin.run("node", "verify", "--timeout", "1h").expect(t, exitUsage, "", "at most 5m")
+		admin, slow := commandtest.OperatorAt(t, c.Leader()), c.Follower()
+		admin.Jeton("node", "verify", "--timeout", "1h").Expect(t, exit.Usage, "", "at most 5m")
 
 		slow.Delay(90 * time.Millisecond) // a verification calls it at least twice
-		admin.says(exitFailed, []string{"node", "verify", "--timeout", "150ms"}, slow.Name+" was not verified in time", "did not finish within 150ms", "a longer --timeout")
-		admin.verifies(exitOK, "all 3 members")
+		admin.Has(admin.Jeton("node", "verify", "--timeout", "150ms"), exit.Failed, slow.Name+" was not verified in time", "did not finish within 150ms", "a longer --timeout")
+		verifies(admin, exit.OK, "all 3 members")
 	})
 }

@@ -11,6 +11,9 @@ import (
 	"syscall"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
@@ -28,7 +31,7 @@ func directoryOfNobody(t *testing.T) (dir string, uid, gid int) {
 	uid, _ = strconv.Atoi(nobody.Uid)
 	gid, _ = strconv.Atoi(nobody.Gid)
 	dir = t.TempDir()
-	openTo(t, dir)
+	testkit.OpenToOthers(t, dir)
 	if err := os.Chown(dir, uid, foreignGroup); err != nil {
 		t.Fatal(err)
 	}
@@ -39,10 +42,10 @@ func TestRootKeepsAGroupsAccessToAnEnrolledDirectory(t *testing.T) {
 	t.Parallel()
 	dir, _, gid := directoryOfNobody(t)
 	env := []string{"JETON_URL=" + nodetest.Start(t, 1).Nodes[0].URL(), "JETON_PASSWORD=" + nodetest.Password}
-	enroll := func(verb string) outcome {
-		cmd := command(t, "enroll", dir)
-		cmd.Stdin = strings.NewReader(jeton(t, env, "", "token", verb, "elastic/fleet-server/a", "--enroll").stdout)
-		return finish(t, cmd)
+	enroll := func(verb string) commandtest.Outcome {
+		cmd := programtest.Command(t, "enroll", dir)
+		cmd.Stdin = strings.NewReader(commandtest.Jeton(t, env, "", "token", verb, "elastic/fleet-server/a", "--enroll").Stdout)
+		return programtest.Finish(t, cmd)
 	}
 	files := []string{dir + "/token", dir + "/url"}
 	shareWith := func(gid int) {
@@ -54,8 +57,8 @@ func TestRootKeepsAGroupsAccessToAnEnrolledDirectory(t *testing.T) {
 	}
 	enroll("create")
 	shareWith(gid)
-	for _, o := range []outcome{finish(t, command(t, "token", "renew", "--identity", dir)), enroll("rotate")} {
-		if o.code != exitOK || o.stderr != "" {
+	for _, o := range []commandtest.Outcome{programtest.Finish(t, programtest.Command(t, "token", "renew", "--identity", dir)), enroll("rotate")} {
+		if o.Code != exit.OK || o.Stderr != "" {
 			t.Errorf("%+v", o)
 		}
 	}
@@ -67,7 +70,7 @@ func TestRootKeepsAGroupsAccessToAnEnrolledDirectory(t *testing.T) {
 
 	shareWith(foreignGroup + 1)
 	before := testkit.ReadFile(t, files[0])
-	enroll("rotate").expect(t, exitFailed, "", "member of that group")
+	enroll("rotate").Expect(t, exit.Failed, "", "member of that group")
 	if testkit.ReadFile(t, files[0]) != before {
 		t.Error("the token was replaced although its group cannot be kept")
 	}
@@ -76,9 +79,9 @@ func TestRootKeepsAGroupsAccessToAnEnrolledDirectory(t *testing.T) {
 func TestLoginThroughSudoLeavesNothingOfRootsInTheHome(t *testing.T) {
 	t.Parallel()
 	home, uid, _ := directoryOfNobody(t)
-	cmd := command(t, "login", "--no-browser", "--url", nodetest.Start(t, 1).Nodes[0].URL())
+	cmd := programtest.Command(t, "login", "--no-browser", "--url", nodetest.Start(t, 1).Nodes[0].URL())
 	cmd.Env = append(cmd.Env, "HOME="+home)
-	finish(t, cmd).expect(t, exitUsage, "", "no code was pasted")
+	programtest.Finish(t, cmd).Expect(t, exit.Usage, "", "no code was pasted")
 	if err := filepath.Walk(filepath.Join(home, ".config"), func(path string, info fs.FileInfo, err error) error {
 		if err == nil && int(info.Sys().(*syscall.Stat_t).Uid) != uid {
 			t.Errorf("%s belongs to root", path)

@@ -15,7 +15,7 @@ import (
 // pasted, and ends with the command's result. Nothing of it may reach the shell.
 func converse(t *testing.T, line string, dialog ...string) {
 	t.Helper()
-	keyboard, terminal := newPseudoTerminal(t)
+	keyboard, terminal := commandtest.NewPTY(t)
 	paste := func(text string) {
 		if _, err := keyboard.WriteString(text); err != nil {
 			t.Fatal(err)
@@ -47,7 +47,7 @@ func TestNothingThatIsPastedAtAPromptReachesTheShell(t *testing.T) {
 	url := nodetest.Start(t, 1).Nodes[0].URL()
 	create := func() string {
 		env := []string{"JETON_URL=" + url, "JETON_PASSWORD=" + nodetest.Password}
-		return strings.TrimSpace(jeton(t, env, "", "token", "create", "elastic/fleet-server", "--enroll").stdout)
+		return strings.TrimSpace(commandtest.Jeton(t, env, "", "token", "create", "elastic/fleet-server", "--enroll").Stdout)
 	}
 	const enrolled = "enrolled elastic/fleet-server"
 	split, signature := create(), strings.Repeat("Regards, Ann\r", 100)

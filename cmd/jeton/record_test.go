@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/resource"
 	"jeton/internal/testing/testkit"
 )
@@ -45,27 +47,30 @@ func TestANewKindGetsItsCommandsFromItsRow(t *testing.T) {
 			},
 		}
 		resource.Kinds = append(slices.Clone(released), doors)
-		o := newOperator(t)
-		run := func(line string) outcome { return o.run(strings.Fields(line)...) }
-		shows := func(line string, parts ...string) { t.Helper(); applying{T: t}.has(run(line), exitOK, parts...) }
+		o := commandtest.NewOperator(t)
+		run := func(line string) commandtest.Outcome { return o.Jeton(strings.Fields(line)...) }
+		shows := func(line string, parts ...string) {
+			t.Helper()
+			commandtest.NewTerminal(t).Has(run(line), exit.OK, parts...)
+		}
 
 		shows("--help", "Create, list and delete doors")
 		shows("door create --help", "create DOOR", "--guest VALUE", "who may enter; repeat it")
-		run("door create shop/front").expect(t, exitUsage, "", "a door needs --colour")
-		run("door create front --colour red").expect(t, exitUsage, "", "must have the form NAMESPACE/NAME")
-		run("door show shop/front").expect(t, exitFailed, "", "door shop/front does not exist; check the name in 'jeton door list', or create it with: jeton door create shop/front")
+		run("door create shop/front").Expect(t, exit.Usage, "", "a door needs --colour")
+		run("door create front --colour red").Expect(t, exit.Usage, "", "must have the form NAMESPACE/NAME")
+		run("door show shop/front").Expect(t, exit.Failed, "", "door shop/front does not exist; check the name in 'jeton door list', or create it with: jeton door create shop/front")
 		shows("door create shop/front --colour red --guest kim --guest lee --label floor=1", "shop/front was created")
-		run("door create shop/front --colour blue").expect(t, exitFailed, "", "door shop/front already exists; change it with 'jeton door update'")
+		run("door create shop/front --colour blue").Expect(t, exit.Failed, "", "door shop/front already exists; change it with 'jeton door update'")
 		shows("door show shop/front", "open         yes\n", `labels       {"floor":"1"}`, " by elastic\n")
 
 		shows("door create shop/front --replace --open=false", "shop/front was replaced")
-		run("door list").expect(t, exitOK, ""+
+		run("door list").Expect(t, exit.OK, ""+
 			"NAME        DESCRIPTION  COLOUR  OPEN  GUESTS\n"+
 			"shop/front  -            red     no    kim,lee\n", "")
 		shows("door list -o json", `"doors": [`, `"floor": "1"`)
 
 		shows("door delete shop/front", "shop/front was deleted")
-		run("door delete shop/front").expect(t, exitFailed, "", "list those that do with: jeton door list")
+		run("door delete shop/front").Expect(t, exit.Failed, "", "list those that do with: jeton door list")
 	})
 }
 
@@ -98,7 +103,7 @@ func TestCommandsKeepTheFieldsOfANewerRelease(t *testing.T) {
 		"trust create a/b t --replace --single-use":    `{"issuer":"i",` + newer + `,"single_use":true}`,
 		"issuer create i --replace --audience a":       `{"audience":"a","jwks":{},` + newer + `}`,
 	} {
-		if o := jeton(t, []string{"JETON_URL=" + node.URL}, "", strings.Fields(line)...); o.code != exitOK {
+		if o := commandtest.Jeton(t, []string{"JETON_URL=" + node.URL}, "", strings.Fields(line)...); o.Code != exit.OK {
 			t.Fatalf("%s: %+v", line, o)
 		}
 		if got := <-sent; got != "if_match=ab "+want {

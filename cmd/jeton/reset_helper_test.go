@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/security/userfile"
@@ -28,10 +30,10 @@ func TestPermissionToWriteTheDataDirectoryIsEnoughToResetPasswords(t *testing.T)
 		data := filepath.Join(n.Dir, "data")
 
 		o := resetPassword(t, n, "", "-u", "elastic", "-b", "-s", "-E", "path.data="+data)
-		if o.code != exitOK || o.stderr != "" {
-			t.Fatalf("exit code %d: %s", o.code, o.stderr)
+		if o.Code != exit.OK || o.Stderr != "" {
+			t.Fatalf("exit code %d: %s", o.Code, o.Stderr)
 		}
-		expectLogin(t, n, "elastic", strings.TrimSpace(o.stdout), http.StatusOK)
+		expectLogin(t, n, "elastic", strings.TrimSpace(o.Stdout), http.StatusOK)
 		if _, err := os.Stat(filepath.Join(data, userfile.RecoveryFile)); err == nil {
 			t.Error("the helper was left in the data directory")
 		}
@@ -42,7 +44,7 @@ func TestPermissionToWriteTheDataDirectoryIsEnoughToResetPasswords(t *testing.T)
 func TestResetPasswordNeedsOneOfTheTwoDirectories(t *testing.T) {
 	n := newResetNode(t, accepted)
 	makeUnwritable(t, n.dir)
-	n.reset(t, "", "-u", "elastic", "-b", "-E", "path.data="+t.TempDir()).expect(t, exitFailed, "",
+	n.reset(t, "", "-u", "elastic", "-b", "-E", "path.data="+t.TempDir()).Expect(t, exit.Failed, "",
 		"nothing was changed: this command must write to the node's config directory or to its data directory")
 }
 
@@ -50,7 +52,7 @@ func TestTheAnswerAndThePasswordMayBeSavedInAnyWay(t *testing.T) {
 	n := newResetNode(t, accepted)
 	for _, way := range []string{"UTF-16LE with BOM, CRLF", "UTF-16BE, LF"} {
 		n.set = ""
-		if o := n.reset(t, testkit.WaysToSave()[way]("yes\npässword\npässword\n"), "-u", "elastic", "-i"); o.code != exitOK || n.set != "pässword" {
+		if o := n.reset(t, testkit.WaysToSave()[way]("yes\npässword\npässword\n"), "-u", "elastic", "-i"); o.Code != exit.OK || n.set != "pässword" {
 			t.Errorf("%s: %+v sets %q", way, o, n.set)
 		}
 	}
@@ -60,12 +62,12 @@ func TestTheToolsTakeElasticsearchsNamesFlagsAndVariable(t *testing.T) {
 	n := newResetNode(t, accepted)
 	env := []string{"ES_PATH_CONF=" + n.dir}
 	args := []string{"-u", "elastic", "-b", "-f", "-v", "--url", n.URL}
-	o := called(t, "/usr/bin/elasticsearch-reset-password", env, "", args...)
-	o.expect(t, exitOK, "New value: "+n.set+"\n", "the temporary user is in ["+n.dir+"]")
-	o = jeton(t, env, "", append([]string{"reset-password"}, args...)...)
-	o.expect(t, exitOK, "New value: "+n.set+"\n", "the temporary user is in ["+n.dir+"]")
+	o := commandtest.CalledAs(t, "/usr/bin/elasticsearch-reset-password", env, "", args...)
+	o.Expect(t, exit.OK, "New value: "+n.set+"\n", "the temporary user is in ["+n.dir+"]")
+	o = commandtest.Jeton(t, env, "", append([]string{"reset-password"}, args...)...)
+	o.Expect(t, exit.OK, "New value: "+n.set+"\n", "the temporary user is in ["+n.dir+"]")
 
-	called(t, "elasticsearch-users", env, "", "useradd", "ann", "-p", "anns-password").expect(t, exitOK, "", "")
-	jeton(t, env, "", "users", "list").expect(t, exitOK, "ann            : -\n", "")
-	jeton(t, append(env, "JETON_PATH_CONF="+t.TempDir()), "", "users", "list").expect(t, exitConfig, "", "is missing")
+	commandtest.CalledAs(t, "elasticsearch-users", env, "", "useradd", "ann", "-p", "anns-password").Expect(t, exit.OK, "", "")
+	commandtest.Jeton(t, env, "", "users", "list").Expect(t, exit.OK, "ann            : -\n", "")
+	commandtest.Jeton(t, append(env, "JETON_PATH_CONF="+t.TempDir()), "", "users", "list").Expect(t, exit.Config, "", "is missing")
 }

@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
@@ -32,7 +35,7 @@ type resetNode struct {
 func newResetNode(t *testing.T, change func(n *resetNode) (status int, answer string)) *resetNode {
 	t.Helper()
 	n := &resetNode{dir: t.TempDir()}
-	writeFile(t, filepath.Join(n.dir, "jeton.yml"), quickPasswords)
+	testkit.WriteFile(t, filepath.Join(n.dir, "jeton.yml"), quickPasswords)
 	n.Server = testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPut {
 			return
@@ -48,9 +51,9 @@ func newResetNode(t *testing.T, change func(n *resetNode) (status int, answer st
 	return n
 }
 
-func (n *resetNode) reset(t *testing.T, stdin string, args ...string) outcome {
+func (n *resetNode) reset(t *testing.T, stdin string, args ...string) commandtest.Outcome {
 	t.Helper()
-	return jeton(t, nil, stdin, append([]string{"reset-password", "--url", n.URL, "--config", n.dir}, args...)...)
+	return commandtest.Jeton(t, nil, stdin, append([]string{"reset-password", "--url", n.URL, "--config", n.dir}, args...)...)
 }
 
 // expectNoHelper fails the test if the config directory still has a helper.
@@ -68,9 +71,9 @@ func accepted(*resetNode) (int, string) { return http.StatusOK, "{}" }
 func TestResetPasswordPrintsTheNewPassword(t *testing.T) {
 	n := newResetNode(t, accepted)
 	o := n.reset(t, "", "-u", "elastic", "-b")
-	o.expect(t, exitOK, "New value: "+n.set+"\n", "Password for the [elastic] user successfully reset.\n")
+	o.Expect(t, exit.OK, "New value: "+n.set+"\n", "Password for the [elastic] user successfully reset.\n")
 	o = n.reset(t, "", "--username", "elastic", "--auto", "--batch", "--silent")
-	o.expect(t, exitOK, n.set+"\n", "")
+	o.Expect(t, exit.OK, n.set+"\n", "")
 	if len(n.set) < 20 || !strings.HasPrefix(n.helper, helperPrefix) {
 		t.Errorf("%q sets a password of %d bytes", n.helper, len(n.set))
 	}
@@ -80,7 +83,7 @@ func TestResetPasswordPrintsTheNewPassword(t *testing.T) {
 func TestResetPasswordReadsThePasswordFromStdin(t *testing.T) {
 	n := newResetNode(t, accepted)
 	for _, stdin := range []string{"chosen-by-a-person", "chosen-by-a-person\n", "chosen-by-a-person\r\nchosen-by-a-person\r\n"} {
-		n.reset(t, stdin, "-u", "elastic", "-i", "-s", "-b").expect(t, exitOK, "", "")
+		n.reset(t, stdin, "-u", "elastic", "-i", "-s", "-b").Expect(t, exit.OK, "", "")
 		if n.set != "chosen-by-a-person" {
 			t.Errorf("%q sets another password", stdin)
 		}
@@ -92,7 +95,7 @@ func TestResetPasswordReadsThePasswordFromStdin(t *testing.T) {
 		strings.Repeat("x", 1<<20):       "is larger than 65536 bytes",
 		"password\npassword\npassword\n": "the two passwords differ; nothing was changed",
 	} {
-		n.reset(t, stdin, "-u", "elastic", "-i", "-b").expect(t, exitFailed, "", reason)
+		n.reset(t, stdin, "-u", "elastic", "-i", "-b").Expect(t, exit.Failed, "", reason)
 		if n.set != "" {
 			t.Errorf("%.20q: a password was set", stdin)
 		}
@@ -106,7 +109,7 @@ func TestWrongUseOfResetPasswordIsExitCode64(t *testing.T) {
 		"-u elastic elastic":         "unexpected argument",
 		"-u elastic --password word": "unknown flag: --password",
 	} {
-		jeton(t, nil, "", append([]string{"reset-password"}, strings.Fields(args)...)...).expect(t, exitUsage, "", "jeton: "+reason)
+		commandtest.Jeton(t, nil, "", append([]string{"reset-password"}, strings.Fields(args)...)...).Expect(t, exit.Usage, "", "jeton: "+reason)
 	}
 }
 
@@ -115,17 +118,17 @@ func TestResetPasswordNeedsTheConfigDirectoryOfTheNode(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		n := newResetNode(t, accepted)
 		absent := filepath.Join(n.dir, "absent")
-		n.reset(t, "", "-u", "elastic", "--config", absent).expect(t, exitFailed, "", "jeton: the config directory cannot be used, name it with --config: stat "+absent)
-		n.reset(t, "", "-u", "elastic", "--config", filepath.Join(n.dir, "jeton.yml")).expect(t, exitFailed, "", "jeton.yml: is not a directory")
+		n.reset(t, "", "-u", "elastic", "--config", absent).Expect(t, exit.Failed, "", "jeton: the config directory cannot be used, name it with --config: stat "+absent)
+		n.reset(t, "", "-u", "elastic", "--config", filepath.Join(n.dir, "jeton.yml")).Expect(t, exit.Failed, "", "jeton.yml: is not a directory")
 
-		stranger := newAPI(t, map[string]string{"GET " + authenticate: `401 {"error":{"reason":"unable to authenticate"}}`})
-		n.reset(t, "", "-b", "-u", "elastic", "--url", stranger.URL, "--timeout", "300ms").expect(t, exitFailed, "",
+		stranger := commandtest.NewStub(t, map[string]string{"GET " + story.WhoAmI: `401 {"error":{"reason":"unable to authenticate"}}`})
+		n.reset(t, "", "-b", "-u", "elastic", "--url", stranger.URL, "--timeout", "300ms").Expect(t, exit.Failed, "",
 			"jeton: the node at "+stranger.URL+" does not accept the temporary user that this command added to the users file in "+n.dir+
 				": is --config the directory of that node? unable to authenticate (HTTP 401)")
-		busy := newAPI(t, map[string]string{"GET " + authenticate: `503 {"error":{"reason":"no leader"}}`})
-		n.reset(t, "", "-b", "-u", "elastic", "--url", busy.URL, "--timeout", "300ms").expect(t, exitFailed, "",
+		busy := commandtest.NewStub(t, map[string]string{"GET " + story.WhoAmI: `503 {"error":{"reason":"no leader"}}`})
+		n.reset(t, "", "-b", "-u", "elastic", "--url", busy.URL, "--timeout", "300ms").Expect(t, exit.Failed, "",
 			"jeton: the node at "+busy.URL+" cannot change a password now: no leader (HTTP 503)")
-		n.reset(t, "", "-b", "-u", "elastic", "--url", "http://127.0.0.1:1").expect(t, exitFailed, "", "connection refused")
+		n.reset(t, "", "-b", "-u", "elastic", "--url", "http://127.0.0.1:1").Expect(t, exit.Failed, "", "connection refused")
 		expectNoHelper(t, n.dir)
 	})
 }
@@ -139,7 +142,7 @@ func TestAFailedResetSaysWhetherThePasswordChanged(t *testing.T) {
 		504: "the password of [elastic] may have been changed or not; run this command again: too short",
 	} {
 		n := newResetNode(t, func(*resetNode) (int, string) { return status, `{"error":{"reason":"too short"}}` })
-		n.reset(t, "", "-u", "elastic", "-b").expect(t, exitFailed, "", said)
+		n.reset(t, "", "-u", "elastic", "-b").Expect(t, exit.Failed, "", said)
 		expectNoHelper(t, n.dir)
 	}
 }
@@ -153,36 +156,36 @@ func TestTheNewPasswordIsPrintedEvenIfTheHelperCannotBeDeleted(t *testing.T) {
 		return http.StatusOK, "{}"
 	})
 	o := n.reset(t, "", "-u", "elastic", "-s", "-b")
-	o.expect(t, exitFailed, n.set+"\n", "jeton: the temporary user of this command is still in "+n.dir+
+	o.Expect(t, exit.Failed, n.set+"\n", "jeton: the temporary user of this command is still in "+n.dir+
 		"; delete it with `jeton users userdel "+n.helper+" --config "+n.dir+"`: nothing was changed in "+n.dir)
-	if strings.Contains(o.stderr, n.set) {
+	if strings.Contains(o.Stderr, n.set) {
 		t.Error("the password is in stderr")
 	}
 }
 
 func TestReadyDoesNotTrustTheClustersCAIfTheNodeHasItsOwnCertificate(t *testing.T) {
 	data := t.TempDir()
-	writeFile(t, filepath.Join(data, "ca.crt"), "the cluster's\n")
+	testkit.WriteFile(t, filepath.Join(data, "ca.crt"), "the cluster's\n")
 	env := []string{"JETON_PATH_DATA=" + data, "JETON_HTTP_PORT=1", "JETON_XPACK_SECURITY_HTTP_SSL_ENABLED=true"}
-	jeton(t, env, "", "ready").expect(t, exitFailed, "", "ca.crt contains no PEM certificate")
+	commandtest.Jeton(t, env, "", "ready").Expect(t, exit.Failed, "", "ca.crt contains no PEM certificate")
 	given := append(env, "JETON_XPACK_SECURITY_HTTP_SSL_CERTIFICATE=node.crt", "JETON_XPACK_SECURITY_HTTP_SSL_KEY=node.key")
-	jeton(t, given, "", "ready").expect(t, exitFailed, "", "cannot reach https://127.0.0.1:1: connection refused")
+	commandtest.Jeton(t, given, "", "ready").Expect(t, exit.Failed, "", "cannot reach https://127.0.0.1:1: connection refused")
 }
 
 // Like Elasticsearch's tool, the command takes no answer for a no.
 func TestResetPasswordAsksForConfirmationWithoutATerminal(t *testing.T) {
 	n := newResetNode(t, accepted)
 	for _, answer := range []string{"", "\n", "n\n", "no\ny\n"} {
-		n.reset(t, answer, "-u", "elastic").expect(t, exitFailed, "", "nothing was changed: the answer was not y; in a script, or without a terminal, skip the question with --batch")
+		n.reset(t, answer, "-u", "elastic").Expect(t, exit.Failed, "", "nothing was changed: the answer was not y; in a script, or without a terminal, skip the question with --batch")
 		if n.set != "" {
 			t.Fatalf("%q: a password was set", answer)
 		}
 	}
-	n.reset(t, strings.Repeat("y", 1<<20), "-u", "elastic").expect(t, exitFailed, "", "nothing was changed")
-	if o := n.reset(t, "Y\r\n", "-u", "elastic"); o.code != exitOK || o.stdout != "New value: "+n.set+"\n" {
+	n.reset(t, strings.Repeat("y", 1<<20), "-u", "elastic").Expect(t, exit.Failed, "", "nothing was changed")
+	if o := n.reset(t, "Y\r\n", "-u", "elastic"); o.Code != exit.OK || o.Stdout != "New value: "+n.set+"\n" {
 		t.Errorf("%+v", o)
 	}
-	if o := n.reset(t, "y\nchosen-by-a-person\n", "-u", "elastic", "-i"); o.code != exitOK || n.set != "chosen-by-a-person" {
+	if o := n.reset(t, "y\nchosen-by-a-person\n", "-u", "elastic", "-i"); o.Code != exit.OK || n.set != "chosen-by-a-person" {
 		t.Errorf("%+v sets %q", o, n.set)
 	}
 }
@@ -190,7 +193,7 @@ func TestResetPasswordAsksForConfirmationWithoutATerminal(t *testing.T) {
 // expectLogin fails the test unless a request of the user has the status want.
 func expectLogin(t *testing.T, n *nodetest.Node, user, password string, want int) {
 	t.Helper()
-	story.WantStatus(t, want, n.Do(http.MethodGet, authenticate, "", story.As(user, password)), user+" logs in at "+n.Name)
+	story.WantStatus(t, want, n.Do(http.MethodGet, story.WhoAmI, "", story.As(user, password)), user+" logs in at "+n.Name)
 }
 
 // startConfigured starts nodes after configure has filled the config directory of each. It also
@@ -199,7 +202,7 @@ func startConfigured(t *testing.T, nodes int, configure func(dir string)) ([]*no
 	t.Helper()
 	log := new(testkit.Log)
 	c := nodetest.StartWith(t, nodes, nodetest.Options{Tune: func(_ string, o *node.Options) {
-		writeFile(t, filepath.Join(o.ConfigDir, "jeton.yml"), quickPasswords)
+		testkit.WriteFile(t, filepath.Join(o.ConfigDir, "jeton.yml"), quickPasswords)
 		configure(o.ConfigDir)
 		o.Logger = slog.New(slog.NewMultiHandler(o.Logger.Handler(), slog.NewJSONHandler(log, nil)))
 	}})
@@ -207,10 +210,10 @@ func startConfigured(t *testing.T, nodes int, configure func(dir string)) ([]*no
 }
 
 // resetPassword runs reset-password on the node's machine.
-func resetPassword(t *testing.T, n *nodetest.Node, stdin string, args ...string) outcome {
+func resetPassword(t *testing.T, n *nodetest.Node, stdin string, args ...string) commandtest.Outcome {
 	t.Helper()
 	port := strings.TrimPrefix(n.URL(), "http://127.0.0.1:")
-	return jeton(t, nil, stdin, append([]string{"reset-password", "--config", story.ConfigOf(n, ""), "-E", "http.port=" + port}, args...)...)
+	return commandtest.Jeton(t, nil, stdin, append([]string{"reset-password", "--config", story.ConfigOf(n, ""), "-E", "http.port=" + port}, args...)...)
 }
 
 func TestPermissionToWriteTheConfigDirectoryIsEnoughToResetPasswords(t *testing.T) {
@@ -222,36 +225,36 @@ func TestPermissionToWriteTheConfigDirectoryIsEnoughToResetPasswords(t *testing.
 			roles = "# by hand\nsuperuser:jane\nviewer:jane\n"
 		)
 		nodes, log := startConfigured(t, 1, func(dir string) {
-			writeFile(t, filepath.Join(dir, "users"), users)
-			writeFile(t, filepath.Join(dir, "users_roles"), roles)
+			testkit.WriteFile(t, filepath.Join(dir, "users"), users)
+			testkit.WriteFile(t, filepath.Join(dir, "users_roles"), roles)
 		})
 		n := nodes[0]
 		asBefore := func(what string) {
 			t.Helper()
-			if readFile(t, story.ConfigOf(n, "users")) != users || readFile(t, story.ConfigOf(n, "users_roles")) != roles {
+			if testkit.ReadFile(t, story.ConfigOf(n, "users")) != users || testkit.ReadFile(t, story.ConfigOf(n, "users_roles")) != roles {
 				t.Errorf("after %s the files hold something else than before", what)
 			}
 		}
 
 		o := resetPassword(t, n, "", "-u", "elastic", "-b", "-s")
-		password := strings.TrimSuffix(o.stdout, "\n")
-		if o.code != exitOK || o.stderr != "" || password == "" || strings.ContainsAny(password, " \n") {
-			t.Fatalf("exit code %d, stdout of %d bytes, stderr %s", o.code, len(o.stdout), o.stderr)
+		password := strings.TrimSuffix(o.Stdout, "\n")
+		if o.Code != exit.OK || o.Stderr != "" || password == "" || strings.ContainsAny(password, " \n") {
+			t.Fatalf("exit code %d, stdout of %d bytes, stderr %s", o.Code, len(o.Stdout), o.Stderr)
 		}
 		expectLogin(t, n, "elastic", password, http.StatusOK)
-		expectLogin(t, n, "elastic", testPassword, http.StatusUnauthorized)
+		expectLogin(t, n, "elastic", nodetest.Password, http.StatusUnauthorized)
 		asBefore("a reset")
 
-		resetPassword(t, n, "chosen-by-a-person\n", "-u", "elastic", "--interactive", "-b").expect(t, exitOK, "", "Password for the [elastic] user successfully reset.\n")
+		resetPassword(t, n, "chosen-by-a-person\n", "-u", "elastic", "--interactive", "-b").Expect(t, exit.OK, "", "Password for the [elastic] user successfully reset.\n")
 		expectLogin(t, n, "elastic", "chosen-by-a-person", http.StatusOK)
 		story.Must(t, n, http.MethodPut, "/_security/user/bob", `{"password":"bobs-password","roles":[]}`, story.As("elastic", "chosen-by-a-person"))
-		resetPassword(t, n, "bobs-new-password\n", "-u", "bob", "-i", "-s", "-b").expect(t, exitOK, "", "")
+		resetPassword(t, n, "bobs-new-password\n", "-u", "bob", "-i", "-s", "-b").Expect(t, exit.OK, "", "")
 		expectLogin(t, n, "bob", "bobs-new-password", http.StatusOK)
 		asBefore("resets from stdin")
 
-		resetPassword(t, n, "", "-u", "nobody", "-b").expect(t, exitFailed, "", "the password of [nobody] was not changed: user must exist in order to change password (HTTP 400)")
-		resetPassword(t, n, "", "-u", "jane", "-b").expect(t, exitFailed, "", "`jeton users passwd`")
-		resetPassword(t, n, "short\n", "-u", "elastic", "-i", "-b").expect(t, exitFailed, "", "passwords must be at least [6] characters long")
+		resetPassword(t, n, "", "-u", "nobody", "-b").Expect(t, exit.Failed, "", "the password of [nobody] was not changed: user must exist in order to change password (HTTP 400)")
+		resetPassword(t, n, "", "-u", "jane", "-b").Expect(t, exit.Failed, "", "`jeton users passwd`")
+		resetPassword(t, n, "short\n", "-u", "elastic", "-i", "-b").Expect(t, exit.Failed, "", "passwords must be at least [6] characters long")
 		expectLogin(t, n, "elastic", "chosen-by-a-person", http.StatusOK)
 		asBefore("resets that failed")
 		for _, secret := range []string{password, "chosen-by-a-person", "bobs-new-password", hash} {
@@ -266,16 +269,16 @@ func TestPermissionToWriteTheConfigDirectoryIsEnoughToResetPasswords(t *testing.
 // behind.
 func TestAnInterruptedResetDeletesItsHelper(t *testing.T) {
 	t.Parallel()
-	stranger := newAPI(t, map[string]string{"GET " + authenticate: "401 {}"})
+	stranger := commandtest.NewStub(t, map[string]string{"GET " + story.WhoAmI: "401 {}"})
 	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP} {
 		dir := t.TempDir()
-		cmd := command(t, "reset-password", "-b", "-u", "elastic", "--config", dir, "--url", stranger.URL, "--timeout", "10m")
+		cmd := programtest.Command(t, "reset-password", "-b", "-u", "elastic", "--config", dir, "--url", stranger.URL, "--timeout", "10m")
 		var stderr bytes.Buffer
 		cmd.Stderr = &stderr
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		overdue := time.AfterFunc(patience, func() { _ = cmd.Process.Kill() })
+		overdue := time.AfterFunc(testkit.Patience, func() { _ = cmd.Process.Kill() })
 		defer overdue.Stop()
 		testkit.Eventually(t, "the helper", func() error {
 			if all, err := filepath.Glob(filepath.Join(dir, "users")); err != nil || len(all) == 0 {
@@ -287,7 +290,7 @@ func TestAnInterruptedResetDeletesItsHelper(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = cmd.Wait()
-		if code := cmd.ProcessState.ExitCode(); code != exitFailed || !strings.Contains(stderr.String(), "interrupted; nothing was changed") {
+		if code := cmd.ProcessState.ExitCode(); code != exit.Failed || !strings.Contains(stderr.String(), "interrupted; nothing was changed") {
 			t.Errorf("%v: exit code %d, %s", signal, code, stderr.String())
 		}
 		expectNoHelper(t, dir)

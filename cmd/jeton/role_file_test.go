@@ -1,6 +1,11 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+)
 
 func TestAMistakeInARoleFileIsNamedWithItsLine(t *testing.T) {
 	for file, want := range map[string]string{
@@ -18,19 +23,19 @@ func TestAMistakeInARoleFileIsNamedWithItsLine(t *testing.T) {
 		"cluster: [monitor]":                           "line 1 has an invalid character 'c'",
 		" null":                                        "must contain a JSON object",
 	} {
-		jeton(t, []string{"JETON_URL=http://127.0.0.1:1"}, file, "role", "create", "r", "--file", "-").expect(t, exitFailed, "", want)
+		commandtest.Jeton(t, []string{"JETON_URL=http://127.0.0.1:1"}, file, "role", "create", "r", "--file", "-").Expect(t, exit.Failed, "", want)
 	}
-	jeton(t, nil, "", "role", "create", "r", "--replace", "--file", "").expect(t, exitUsage, "", "--file is empty")
+	commandtest.Jeton(t, nil, "", "role", "create", "r", "--replace", "--file", "").Expect(t, exit.Usage, "", "--file is empty")
 }
 
 func TestARoleFileMayBeUTF16(t *testing.T) {
-	a := newAPI(t, map[string]string{"GET /_security/role/r": "404 {}", "PUT /_security/role/r": `{"role":{"created":true}}`})
+	a := commandtest.NewStub(t, map[string]string{"GET /_security/role/r": "404 {}", "PUT /_security/role/r": `{"role":{"created":true}}`})
 	file := "\xff\xfe"
 	for _, c := range []byte("{\r\n\"cluster\": [\"monitor\"]}\r\n") {
 		file += string([]byte{c, 0})
 	}
-	jeton(t, []string{"JETON_URL=" + a.URL}, file, "role", "create", "r", "--file", "-").expect(t, exitOK, "r was created\n", "")
-	if got := a.lastRequest(); got != `PUT /_security/role/r {"cluster":["monitor"]}` {
+	commandtest.Jeton(t, []string{"JETON_URL=" + a.URL}, file, "role", "create", "r", "--file", "-").Expect(t, exit.OK, "r was created\n", "")
+	if got := a.LastRequest(); got != `PUT /_security/role/r {"cluster":["monitor"]}` {
 		t.Error(got)
 	}
 }

@@ -4,24 +4,26 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 )
 
 func TestARuleThatNamesWhatDoesNotExistGetsAWarning(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w := newOwner(newOperator(t), "shop/web")
-		w.must("role", "create", "reader")
-		warns := func(o outcome, want ...string) {
+		w := commandtest.NewOperator(t).WithAccounts("shop/web")
+		w.Must("role", "create", "reader")
+		warns := func(o commandtest.Outcome, want ...string) {
 			t.Helper()
-			if w.prints(o, exitOK, want...); strings.Count(o.stderr, "does not exist") != len(want) {
-				t.Errorf("want only %q, got:\n%s", want, o.stderr)
+			if w.Prints(o, exit.OK, want...); strings.Count(o.Stderr, "does not exist") != len(want) {
+				t.Errorf("want only %q, got:\n%s", want, o.Stderr)
 			}
 		}
 		const rule = "a: accounts=shop/web,shop/wbe,biling/report,hr/* roles=reader,raeder"
-		warns(w.do("service create shop/orders --rule", rule),
+		warns(w.Do("service create shop/orders --rule", rule),
 			"account shop/wbe does not exist", "account biling/report does not exist", "role raeder does not exist; did you mean reader?")
-		warns(w.apply(`
+		warns(w.Apply(`
 roles: {writer: {}}
 accounts: {shop/new: {}}
 services:
@@ -31,17 +33,17 @@ services:
 `), ":7: service shop/stock: account shop/nwe does not exist", "role raeder does not exist")
 
 		// A team learns nothing about the accounts and roles of others.
-		w.must("role", "create", "shop-admin", "--manage", "shop/*")
-		w.must("user", "create", "ann", "--role", "shop-admin")
-		w.env = append(w.env[:2:2], "JETON_USER=ann", "JETON_PASSWORD=a-new-password")
-		warns(w.do("service create shop/carts --rule", rule), "account shop/wbe does not exist")
+		w.Must("role", "create", "shop-admin", "--manage", "shop/*")
+		w.Must("user", "create", "ann", "--role", "shop-admin")
+		w.Terminal = w.As("ann", "a-new-password")
+		warns(w.Do("service create shop/carts --rule", rule), "account shop/wbe does not exist")
 	})
 }
 
 func TestAChangeSaysThatAServiceWillNotGetItsOldKeys(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w := newOwner(newOperator(t))
+		w := commandtest.NewOperator(t)
 		for _, step := range []struct {
 			command string
 			warns   bool
@@ -53,7 +55,7 @@ func TestAChangeSaysThatAServiceWillNotGetItsOldKeys(t *testing.T) {
 			{"shop/keys --replace --mode enforce", false},
 			{"shop/keys --replace --mode enforce --forward-keys=false", true},
 		} {
-			if o := w.prints(w.do("service create "+step.command), exitOK); strings.Contains(o.stderr, "--forward-keys") != step.warns {
+			if o := w.Prints(w.Do("service create "+step.command), exit.OK); strings.Contains(o.Stderr, "--forward-keys") != step.warns {
 				t.Errorf("%s: %+v", step.command, o)
 			}
 		}

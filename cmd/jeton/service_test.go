@@ -8,84 +8,40 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 	"jeton/security/service"
 )
 
-// owner runs the commands about services, and sends the checks of a gateway.
-type owner struct {
-	operator
-	tokens map[string]string // by account
-}
-
-// newOwner creates the accounts, each with a token.
-func newOwner(o operator, accounts ...string) owner {
-	w := owner{o, map[string]string{}}
-	for _, account := range accounts {
-		o.must("account", "create", account)
-		w.tokens[account] = strings.TrimSpace(o.must("token", "create", account, "t"))
-	}
-	return w
-}
-
-// do runs a command line. Its further arguments may have spaces.
-func (w owner) do(line string, more ...string) outcome {
-	w.t.Helper()
-	return w.run(append(strings.Fields(line), more...)...)
-}
-
-func (w owner) apply(file string, flags ...string) outcome {
-	return jeton(w.t, w.env, file, append([]string{"apply", "-f", "-"}, flags...)...)
-}
-
-// prints is applying.has, but any number of spaces counts as one.
-func (w owner) prints(o outcome, code int, parts ...string) outcome {
-	w.t.Helper()
-	applying{T: w.t}.has(outcome{o.code, strings.Join(strings.Fields(o.stdout), " "), "\n" + o.stderr}, code, parts...)
-	return o
-}
-
-// calls sends a request such as "GET /orders" to shop/orders. An account without a token is a stranger.
-func (w owner) calls(account, request string, want int) {
-	w.t.Helper()
-	method, path, _ := strings.Cut(request, " ")
-	token, known := w.tokens[account]
-	if !known {
-		token = "an-old-key"
-	}
-	if got := w.node.Do(method, "/_jeton/check/shop/orders"+path, "", nodetest.Bearer(token)); got.Status != want {
-		w.t.Errorf("%s by %s: status %d, want %d", request, account, got.Status, want)
-	}
-}
-
 func TestALiveServiceIsObservedAndThenProtected(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w := newOwner(newOperator(t), "shop/web", "shop/idle", "billing/report", "billing/audit")
-		w.prints(w.do("service create shop/orders --url https://orders.example --upstream http://127.0.0.1:8080 --observe"), exitOK, "was created", "not protected")
-		w.prints(w.do("service create shop/orders --replace --forward-keys --public /healthz --description", "Takes: #orders",
-			"--rule", "reports: accounts=billing/* methods=GET paths=/invoices", "--rule", "idle: accounts=shop/idle"), exitOK, "was replaced")
-		w.prints(w.do("service list"), exitOK, "shop/orders observe 2 https://orders.example http://127.0.0.1:8080 Takes")
-		w.prints(w.do("service show shop/orders"), exitOK, "observe: not protected", "public /healthz", "reports billing/* (any) GET /invoices")
-		w.prints(w.do("service suggest shop/orders"), exitOK, "allow: {}", "refuse every request")
+		w := commandtest.NewOperator(t).WithAccounts("shop/web", "shop/idle", "billing/report", "billing/audit")
+		w.Prints(w.Do("service create shop/orders --url https://orders.example --upstream http://127.0.0.1:8080 --observe"), exit.OK, "was created", "not protected")
+		w.Prints(w.Do("service create shop/orders --replace --forward-keys --public /healthz --description", "Takes: #orders",
+			"--rule", "reports: accounts=billing/* methods=GET paths=/invoices", "--rule", "idle: accounts=shop/idle"), exit.OK, "was replaced")
+		w.Prints(w.Do("service list"), exit.OK, "shop/orders observe 2 https://orders.example http://127.0.0.1:8080 Takes")
+		w.Prints(w.Do("service show shop/orders"), exit.OK, "observe: not protected", "public /healthz", "reports billing/* (any) GET /invoices")
+		w.Prints(w.Do("service suggest shop/orders"), exit.OK, "allow: {}", "refuse every request")
 
 		traffic := [][2]string{{"shop/web", "POST /orders"}, {"shop/web", "POST /orders/1"}, {"shop/web", "GET /a//b"}, {"billing/report", "GET /invoices/7"}}
 		for _, call := range append(traffic, [2]string{"stranger", "GET /metrics"}) {
-			w.calls(call[0], call[1], http.StatusOK)
+			w.Calls(call[0], call[1], http.StatusOK)
 		}
-		w.prints(w.do("service callers shop/orders"), exitOK,
+		w.Prints(w.Do("service callers shop/orders"), exit.OK,
 			"shop/web refused - 2 ", "POST /orders", "billing/report allowed reports 1 ", "(unknown)", "are complete", "not protected", "Unused rules: idle")
 		var printed, sent service.Callers
-		_ = json.Unmarshal([]byte(w.do("service callers shop/orders -o json").stdout), &printed)
-		_ = json.Unmarshal([]byte(w.node.Do(http.MethodGet, "/_jeton/service/shop/orders/_callers", "").Body), &sent)
+		_ = json.Unmarshal([]byte(w.Do("service callers shop/orders -o json").Stdout), &printed)
+		_ = json.Unmarshal([]byte(w.Node.Do(http.MethodGet, "/_jeton/service/shop/orders/_callers", "").Body), &sent)
 		if len(sent.Callers) == 0 || fmt.Sprint(printed) != fmt.Sprint(sent) {
 			t.Errorf("-o json has %v, but the API %v", printed, sent)
 		}
-		w.prints(w.do("status"), exitOK, "only observed, and so not protected: shop/orders")
-		w.prints(w.apply(w.must("export"), "--check"), exitOK, "No changes", "service shop/orders is only observed")
+		w.Prints(w.Do("status"), exit.OK, "only observed, and so not protected: shop/orders")
+		w.Prints(w.Apply(w.Must("export"), "--check"), exit.OK, "No changes", "service shop/orders is only observed")
 
-		suggested := w.do("service suggest shop/orders")
+		suggested := w.Do("service suggest shop/orders")
 		const want = `services:
   shop/orders:
     description: "Takes: #orders"
@@ -102,56 +58,56 @@ func TestALiveServiceIsObservedAndThenProtected(t *testing.T) {
       shop-web:
         accounts: [shop/web]
 `
-		if !strings.HasSuffix(suggested.stdout, want) || !strings.Contains(suggested.stdout, "# NOT ADMITTED: callers without") || !strings.Contains(suggested.stderr, "NOT ADMITTED") {
+		if !strings.HasSuffix(suggested.Stdout, want) || !strings.Contains(suggested.Stdout, "# NOT ADMITTED: callers without") || !strings.Contains(suggested.Stderr, "NOT ADMITTED") {
 			t.Errorf("%+v", suggested)
 		}
-		if applied := w.prints(w.apply(suggested.stdout), exitOK, "an unknown caller", "would be refused", "Applied."); strings.Contains(applied.stderr, "shop/web called") {
-			t.Error(applied.stderr)
+		if applied := w.Prints(w.Apply(suggested.Stdout), exit.OK, "an unknown caller", "would be refused", "Applied."); strings.Contains(applied.Stderr, "shop/web called") {
+			t.Error(applied.Stderr)
 		}
 		for _, call := range traffic {
-			w.calls(call[0], call[1], http.StatusOK)
+			w.Calls(call[0], call[1], http.StatusOK)
 		}
-		w.prints(w.apply(w.do("service suggest shop/orders -o json").stdout, "--check"), exitOK, "No changes")
-		if status := w.must("status"); strings.Contains(status, "shop/orders") {
+		w.Prints(w.Apply(w.Do("service suggest shop/orders -o json").Stdout, "--check"), exit.OK, "No changes")
+		if status := w.Must("status"); strings.Contains(status, "shop/orders") {
 			t.Errorf("every account that called has a rule, but:\n%s", status)
 		}
 
-		w.calls("billing/audit", "GET /invoices/7", http.StatusForbidden)
-		w.prints(w.do("status"), exitOK, "service shop/orders refuses calls of billing/audit", "GET /invoices/…")
-		w.prints(w.do("service explain shop/orders --account billing/report --path /invoices/7"), exitOK, "allowed The rule [reports] admits")
-		w.prints(w.do("service explain shop/orders --account billing/report --method post --path /invoices"), exitFailed, "only the methods [GET]")
-		w.prints(w.do("service explain shop/orders --path /healthz -o json"), exitOK, `"outcome": "public"`)
-		w.prints(w.do("account show billing/report"), exitOK, "MAY CALL RULE METHODS PATHS shop/orders reports GET /invoices", "shop/orders allowed reports 2 ")
-		w.prints(w.do("account show billing/report -o json"), exitOK, `"may_call": [ { "service": "shop/orders"`, `"complete": true`)
+		w.Calls("billing/audit", "GET /invoices/7", http.StatusForbidden)
+		w.Prints(w.Do("status"), exit.OK, "service shop/orders refuses calls of billing/audit", "GET /invoices/…")
+		w.Prints(w.Do("service explain shop/orders --account billing/report --path /invoices/7"), exit.OK, "allowed The rule [reports] admits")
+		w.Prints(w.Do("service explain shop/orders --account billing/report --method post --path /invoices"), exit.Failed, "only the methods [GET]")
+		w.Prints(w.Do("service explain shop/orders --path /healthz -o json"), exit.OK, `"outcome": "public"`)
+		w.Prints(w.Do("account show billing/report"), exit.OK, "MAY CALL RULE METHODS PATHS shop/orders reports GET /invoices", "shop/orders allowed reports 2 ")
+		w.Prints(w.Do("account show billing/report -o json"), exit.OK, `"may_call": [ { "service": "shop/orders"`, `"complete": true`)
 		for _, verb := range []string{"show", "callers", "suggest", "explain", "delete"} {
-			w.prints(w.do("service "+verb+" shop/oders"), exitFailed, "service shop/oders does not exist")
+			w.Prints(w.Do("service "+verb+" shop/oders"), exit.Failed, "service shop/oders does not exist")
 		}
 
 		file := filepath.Join(t.TempDir(), "backup")
-		w.must("backup", "save", file)
-		w.prints(w.do("backup inspect", file), exitOK, "services 1")
-		w.prints(w.do("backup inspect -o json", file), exitOK, `"services": 1`)
-		w.must("service", "delete", "shop/orders")
-		w.prints(w.do("backup restore --bring-back", file), exitOK, "service restored 1 shop/orders")
+		w.Must("backup", "save", file)
+		w.Prints(w.Do("backup inspect", file), exit.OK, "services 1")
+		w.Prints(w.Do("backup inspect -o json", file), exit.OK, `"services": 1`)
+		w.Must("service", "delete", "shop/orders")
+		w.Prints(w.Do("backup restore --bring-back", file), exit.OK, "service restored 1 shop/orders")
 	})
 }
 
 func TestTheURLOfAServiceIsNeverTakenForThatOfTheNode(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w, backend := newOwner(newOperator(t)), newAPI(t, nil)
-		node := w.node.URL()
-		w.prints(w.do("service --url", backend.URL, "create", "shop/a"), exitOK, "was created")
-		w.prints(w.do("service create shop/b --url", node+"/"), exitUsage, "cannot be that of Jeton")
+		w, backend := commandtest.NewOperator(t), commandtest.NewStub(t, nil)
+		node := w.Node.URL()
+		w.Prints(w.Do("service --url", backend.URL, "create", "shop/a"), exit.OK, "was created")
+		w.Prints(w.Do("service create shop/b --url", node+"/"), exit.Usage, "cannot be that of Jeton")
 
-		w.env = append([]string{"JETON_URL=" + backend.URL}, w.env[1:]...)
-		w.prints(w.do("service create shop/b --url", backend.URL), exitUsage, "--node-url")
-		w.prints(w.do("service create shop/a --replace --upstream", backend.URL, "--node-url", node), exitOK, "was replaced")
-		w.paste(w.do("service show shop/c --url", node).stderr)
-		w.prints(w.do("service list --node-url", node), exitOK, "shop/a enforce 0 "+backend.URL, "shop/c enforce 0 - -")
-		w.prints(w.do("service create shop/d --node-url", "orders.example"), exitUsage, "that flag is --node-url")
-		if len(backend.requests) > 0 {
-			t.Errorf("the service got %q", backend.requests)
+		w.Env = append([]string{"JETON_URL=" + backend.URL}, w.Env[1:]...)
+		w.Prints(w.Do("service create shop/b --url", backend.URL), exit.Usage, "--node-url")
+		w.Prints(w.Do("service create shop/a --replace --upstream", backend.URL, "--node-url", node), exit.OK, "was replaced")
+		w.Paste(w.Do("service show shop/c --url", node).Stderr)
+		w.Prints(w.Do("service list --node-url", node), exit.OK, "shop/a enforce 0 "+backend.URL, "shop/c enforce 0 - -")
+		w.Prints(w.Do("service create shop/d --node-url", "orders.example"), exit.Usage, "that flag is --node-url")
+		if len(backend.Requests) > 0 {
+			t.Errorf("the service got %q", backend.Requests)
 		}
 	})
 }
@@ -160,41 +116,41 @@ func TestAChangeSaysWhomItCutsOff(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		cluster := nodetest.Start(t, 3)
-		w := newOwner(operator{t: t}.at(cluster.Leader()), "shop/web", "shop/app", "billing/report")
-		w.must("role", "create", "reader")
-		w.must("account", "create", "billing/report", "--replace", "--role", "reader")
-		w.must("service", "create", "shop/orders", "--public", "/healthz", "--rule", "web: accounts=shop/web,shop/app", "--rule", "read: roles=reader")
-		for account := range w.tokens {
-			w.calls(account, "GET /orders", http.StatusOK)
+		w := commandtest.OperatorAt(t, cluster.Leader()).WithAccounts("shop/web", "shop/app", "billing/report")
+		w.Must("role", "create", "reader")
+		w.Must("account", "create", "billing/report", "--replace", "--role", "reader")
+		w.Must("service", "create", "shop/orders", "--public", "/healthz", "--rule", "web: accounts=shop/web,shop/app", "--rule", "read: roles=reader")
+		for account := range w.Tokens {
+			w.Calls(account, "GET /orders", http.StatusOK)
 		}
 		cutOff := func(account, callee string) string { return "warning: " + account + " called " + callee + " " }
 
-		w.prints(w.do("service create shop/orders --replace --remove-rule wbe"), exitFailed, "has no rule wbe")
-		w.prints(w.do("service create shop/orders --replace --rule", "web: account=shop/web"), exitUsage, "accounts=")
-		w.prints(w.do("service create shop/orders --replace --rule", "web: accounts=shop/web methods="), exitFailed, "[methods]")
-		w.prints(w.do("service create shop/orders --replace --public", ""), exitOK, "[/healthz] would no longer be public")
-		w.prints(w.apply("services: {shop/other: {}}", "--prune", "--dry-run"), exitOK, "- service shop/orders", "service shop/orders: shop/web called this ")
-		w.prints(w.apply("accounts: {shop/web: {}}", "--prune", "--dry-run"), exitOK, "account shop/app: shop/app called shop/orders ")
-		w.prints(w.do("account create billing/report --replace --role", ""), exitOK, cutOff("billing/report", "shop/orders"), "1 time this week, and would be refused")
-		w.prints(w.do("account disable shop/app"), exitOK, cutOff("shop/app", "shop/orders"))
-		w.must("account", "enable", "shop/app")
-		w.prints(w.do("account delete shop/app --force"), exitOK, cutOff("shop/app", "shop/orders"), "was deleted")
-		w.prints(w.do("service create shop/orders --replace --remove-rule web"), exitOK, cutOff("shop/web", "this"))
-		w.calls("shop/web", "GET /orders", http.StatusForbidden)
-		w.must("service", "create", "shop/orders", "--replace", "--rule", "web: accounts=shop/web")
+		w.Prints(w.Do("service create shop/orders --replace --remove-rule wbe"), exit.Failed, "has no rule wbe")
+		w.Prints(w.Do("service create shop/orders --replace --rule", "web: account=shop/web"), exit.Usage, "accounts=")
+		w.Prints(w.Do("service create shop/orders --replace --rule", "web: accounts=shop/web methods="), exit.Failed, "[methods]")
+		w.Prints(w.Do("service create shop/orders --replace --public", ""), exit.OK, "[/healthz] would no longer be public")
+		w.Prints(w.Apply("services: {shop/other: {}}", "--prune", "--dry-run"), exit.OK, "- service shop/orders", "service shop/orders: shop/web called this ")
+		w.Prints(w.Apply("accounts: {shop/web: {}}", "--prune", "--dry-run"), exit.OK, "account shop/app: shop/app called shop/orders ")
+		w.Prints(w.Do("account create billing/report --replace --role", ""), exit.OK, cutOff("billing/report", "shop/orders"), "1 time this week, and would be refused")
+		w.Prints(w.Do("account disable shop/app"), exit.OK, cutOff("shop/app", "shop/orders"))
+		w.Must("account", "enable", "shop/app")
+		w.Prints(w.Do("account delete shop/app --force"), exit.OK, cutOff("shop/app", "shop/orders"), "was deleted")
+		w.Prints(w.Do("service create shop/orders --replace --remove-rule web"), exit.OK, cutOff("shop/web", "this"))
+		w.Calls("shop/web", "GET /orders", http.StatusForbidden)
+		w.Must("service", "create", "shop/orders", "--replace", "--rule", "web: accounts=shop/web")
 
 		cluster.Follower().Stop()
-		w.prints(w.do("service callers shop/orders"), exitOK, "INCOMPLETE")
-		w.prints(w.do("service suggest shop/orders"), exitOK, "# The counts begin", "INCOMPLETE")
-		w.prints(w.do("service delete shop/orders"), exitOK, cutOff("shop/web", "this"), "did not report", "was deleted")
+		w.Prints(w.Do("service callers shop/orders"), exit.OK, "INCOMPLETE")
+		w.Prints(w.Do("service suggest shop/orders"), exit.OK, "# The counts begin", "INCOMPLETE")
+		w.Prints(w.Do("service delete shop/orders"), exit.OK, cutOff("shop/web", "this"), "did not report", "was deleted")
 	})
 }
 
 func TestAnAccountIsDeletedAtANodeWithoutDryRuns(t *testing.T) {
 	t.Parallel()
 	for _, response := range []string{`400 {"error":"no handler found"}`, `403 {"error":"denied"}`, `409 {"error":"feature level"}`} {
-		old := newAPI(t, map[string]string{"POST /_jeton/config/_check": response, "DELETE /_security/service/a/b": `{"found":true}`})
-		if o := old.run(t, "account", "delete", "a/b"); o != (outcome{exitOK, "a/b was deleted\n", ""}) {
+		old := commandtest.NewStub(t, map[string]string{"POST /_jeton/config/_check": response, "DELETE /_security/service/a/b": `{"found":true}`})
+		if o := old.Run(t, "account", "delete", "a/b"); o != (commandtest.Outcome{exit.OK, "a/b was deleted\n", ""}) {
 			t.Errorf("%s: %+v", response, o)
 		}
 	}
@@ -203,7 +159,7 @@ func TestAnAccountIsDeletedAtANodeWithoutDryRuns(t *testing.T) {
 func TestServicesAreKeptInFiles(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w := newOwner(newOperator(t))
+		w := commandtest.NewOperator(t)
 		const file = `
 accounts: {shop/web: {}}
 services:
@@ -215,12 +171,12 @@ services:
   shop/stock: {}
   billing/ledger: {public: [], allow: {}, description: }
 `
-		w.prints(w.apply(file), exitOK, "+ service shop/orders (only observed: NOT PROTECTED)", "4 to create")
-		w.must("service", "create", "hr/people", "--public", "/z", "--public", "/a", "--rule", "r: accounts=z/z,a/a,z/z methods=POST,GET")
-		for _, same := range []string{file, w.must("export"), w.must("export", "shop")} {
-			w.prints(w.apply(same, "--check", "--prune"), exitOK, "No changes")
+		w.Prints(w.Apply(file), exit.OK, "+ service shop/orders (only observed: NOT PROTECTED)", "4 to create")
+		w.Must("service", "create", "hr/people", "--public", "/z", "--public", "/a", "--rule", "r: accounts=z/z,a/a,z/z methods=POST,GET")
+		for _, same := range []string{file, w.Must("export"), w.Must("export", "shop")} {
+			w.Prints(w.Apply(same, "--check", "--prune"), exit.OK, "No changes")
 		}
-		w.do("export billing").expect(t, exitOK, "accounts: {}\nservices:\n  billing/ledger: {}\n", "")
+		w.Do("export billing").Expect(t, exit.OK, "accounts: {}\nservices:\n  billing/ledger: {}\n", "")
 
 		for value, reason := range map[string]string{
 			"":                               "it has no value",
@@ -234,30 +190,30 @@ services:
 			"{mode: }":                                   "mode has no value",
 			"{url: }":                                    "url has no value",
 		} {
-			w.prints(w.apply("services:\n  shop/orders: "+value), exitFailed, "nothing was changed", reason)
+			w.Prints(w.Apply("services:\n  shop/orders: "+value), exit.Failed, "nothing was changed", reason)
 		}
 
 		for _, withoutServices := range []string{"", "services: {}", "services:"} {
-			w.prints(w.apply("accounts: {shop/web: {}}\n"+withoutServices, "--prune", "--yes"), exitOK, "No changes")
+			w.Prints(w.Apply("accounts: {shop/web: {}}\n"+withoutServices, "--prune", "--yes"), exit.OK, "No changes")
 		}
-		w.prints(w.apply("services: {shop/stock: {}}", "--prune"), exitFailed, "services (1)", "nothing was changed")
-		w.prints(w.apply("services: {shop/stock: {}}", "--prune", "--yes"), exitOK, "- service shop/orders Plan: 0 to create, 0 to update, 1 to delete")
+		w.Prints(w.Apply("services: {shop/stock: {}}", "--prune"), exit.Failed, "services (1)", "nothing was changed")
+		w.Prints(w.Apply("services: {shop/stock: {}}", "--prune", "--yes"), exit.OK, "- service shop/orders Plan: 0 to create, 0 to update, 1 to delete")
 	})
 }
 
 func TestATeamAppliesItsSuggestion(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w := newOwner(newOperator(t), "a-b/c", "a/b-c")
-		w.must("service", "create", "shop/orders", "--url", "https://orders.example", "--observe")
-		w.must("role", "create", "shop-admin", "--manage", "shop/*")
-		w.must("user", "create", "ann", "--role", "shop-admin")
-		w.env = append(w.env[:2:2], "JETON_USER=ann", "JETON_PASSWORD=a-new-password")
-		for account := range w.tokens {
-			w.calls(account, "GET /", http.StatusOK)
+		w := commandtest.NewOperator(t).WithAccounts("a-b/c", "a/b-c")
+		w.Must("service", "create", "shop/orders", "--url", "https://orders.example", "--observe")
+		w.Must("role", "create", "shop-admin", "--manage", "shop/*")
+		w.Must("user", "create", "ann", "--role", "shop-admin")
+		w.Terminal = w.As("ann", "a-new-password")
+		for account := range w.Tokens {
+			w.Calls(account, "GET /", http.StatusOK)
 		}
-		w.prints(w.apply(w.must("service", "suggest", "shop/orders")), exitOK, "Applied.")
-		w.prints(w.do("service show shop/orders"), exitOK, "mode enforce", "a-b-c a-b/c ", "a-b-c-2 a/b-c ")
-		w.prints(w.do("service create shop/orders --replace --remove-rule a-b-c"), exitOK, "a-b/c called this ")
+		w.Prints(w.Apply(w.Must("service", "suggest", "shop/orders")), exit.OK, "Applied.")
+		w.Prints(w.Do("service show shop/orders"), exit.OK, "mode enforce", "a-b-c a-b/c ", "a-b-c-2 a/b-c ")
+		w.Prints(w.Do("service create shop/orders --replace --remove-rule a-b-c"), exit.OK, "a-b/c called this ")
 	})
 }

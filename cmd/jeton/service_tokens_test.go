@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/security/token"
 	"jeton/security/tokenfile"
 )
@@ -21,9 +23,9 @@ type fileTool struct {
 
 func newFileTool(t *testing.T) fileTool { return fileTool{t, t.TempDir()} }
 
-func (f fileTool) run(args ...string) outcome {
+func (f fileTool) run(args ...string) commandtest.Outcome {
 	f.Helper()
-	return jeton(f.T, []string{"JETON_PATH_CONF=" + f.dir}, "", append([]string{"service-tokens"}, args...)...)
+	return commandtest.Jeton(f.T, []string{"JETON_PATH_CONF=" + f.dir}, "", append([]string{"service-tokens"}, args...)...)
 }
 
 func (f fileTool) file() string { return filepath.Join(f.dir, "service_tokens") }
@@ -34,8 +36,8 @@ const cheap = "-Expack.security.authc.service_token_hashing.algorithm=pbkdf2_str
 func TestAFileTokenIsCreatedListedAndDeleted(t *testing.T) {
 	f := newFileTool(t)
 	created := f.run("create", "elastic/fleet-server", "my-token", cheap)
-	match := regexp.MustCompile(`^SERVICE_TOKEN elastic/fleet-server/my-token = (AAEAAWVsYXN0aWM[A-Za-z0-9+/]+)\n$`).FindStringSubmatch(created.stdout)
-	if match == nil || created.code != exitOK || created.stderr != "" {
+	match := regexp.MustCompile(`^SERVICE_TOKEN elastic/fleet-server/my-token = (AAEAAWVsYXN0aWM[A-Za-z0-9+/]+)\n$`).FindStringSubmatch(created.Stdout)
+	if match == nil || created.Code != exit.OK || created.Stderr != "" {
 		t.Fatalf("%+v", created)
 	}
 	bearer, ok := token.ParseBearer(match[1])
@@ -52,15 +54,15 @@ func TestAFileTokenIsCreatedListedAndDeleted(t *testing.T) {
 	}
 
 	f.run("create", "elastic/fleet-server", "another-token", cheap)
-	f.run("create", "elastic/kibana", "-dashed", cheap).expect(t, exitUsage, "", "ERROR: ")
-	if o := f.run("create", cheap, "--", "elastic/kibana", "-dashed"); o.code != exitOK {
+	f.run("create", "elastic/kibana", "-dashed", cheap).Expect(t, exit.Usage, "", "ERROR: ")
+	if o := f.run("create", cheap, "--", "elastic/kibana", "-dashed"); o.Code != exit.OK {
 		t.Errorf("%+v", o)
 	}
-	f.run("list").expect(t, exitOK, "elastic/fleet-server/another-token\nelastic/fleet-server/my-token\nelastic/kibana/-dashed\n", "")
-	f.run("list", "elastic/kibana").expect(t, exitOK, "elastic/kibana/-dashed\n", "")
+	f.run("list").Expect(t, exit.OK, "elastic/fleet-server/another-token\nelastic/fleet-server/my-token\nelastic/kibana/-dashed\n", "")
+	f.run("list", "elastic/kibana").Expect(t, exit.OK, "elastic/kibana/-dashed\n", "")
 
-	f.run("delete", "elastic/fleet-server", "my-token").expect(t, exitOK, "", "")
-	f.run("list", "elastic/fleet-server").expect(t, exitOK, "elastic/fleet-server/another-token\n", "")
+	f.run("delete", "elastic/fleet-server", "my-token").Expect(t, exit.OK, "", "")
+	f.run("list", "elastic/fleet-server").Expect(t, exit.OK, "elastic/fleet-server/another-token\n", "")
 }
 
 func TestFileTokenFailuresHaveTheDocumentedTextsAndCodes(t *testing.T) {
@@ -84,9 +86,9 @@ func TestFileTokenFailuresHaveTheDocumentedTextsAndCodes(t *testing.T) {
 	}
 	for _, test := range tests {
 		o := f.run(strings.Fields(test.args)...)
-		o.expect(t, test.code, "", "\nERROR: "+test.message)
-		if !strings.HasPrefix(o.stderr, "\nERROR: ") {
-			t.Errorf("%s: stderr begins %q", test.args, o.stderr)
+		o.Expect(t, test.code, "", "\nERROR: "+test.message)
+		if !strings.HasPrefix(o.Stderr, "\nERROR: ") {
+			t.Errorf("%s: stderr begins %q", test.args, o.Stderr)
 		}
 	}
 }
@@ -110,15 +112,15 @@ func TestWrongUseOfTheFileToolShowsItsHelp(t *testing.T) {
 	}
 	for args, message := range tests {
 		o := f.run(strings.Fields(args)...)
-		o.expect(t, exitUsage, "", "\nERROR: "+message+", with exit code 64\n")
-		if !strings.Contains(o.stderr, "Usage:") {
-			t.Errorf("%q shows no help:\n%s", args, o.stderr)
+		o.Expect(t, exit.Usage, "", "\nERROR: "+message+", with exit code 64\n")
+		if !strings.Contains(o.Stderr, "Usage:") {
+			t.Errorf("%q shows no help:\n%s", args, o.Stderr)
 		}
 	}
 }
 
 func TestAnEmptyFileListsNothing(t *testing.T) {
-	newFileTool(t).run("list").expect(t, exitOK, "", "")
+	newFileTool(t).run("list").Expect(t, exit.OK, "", "")
 }
 
 func TestAMalformedFileIsListedWithAWarningAndNotEdited(t *testing.T) {
@@ -132,9 +134,9 @@ func TestAMalformedFileIsListedWithAWarningAndNotEdited(t *testing.T) {
 	if err := os.WriteFile(f.file(), data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	f.run("list").expect(t, exitOK, "elastic/kibana/good\n", "WARNING: ["+f.file()+"] ")
-	f.run("list", "-s").expect(t, exitOK, "elastic/kibana/good\n", "")
-	f.run("create", "elastic/kibana", "new", cheap).expect(t, exitData, "", "was not changed")
+	f.run("list").Expect(t, exit.OK, "elastic/kibana/good\n", "WARNING: ["+f.file()+"] ")
+	f.run("list", "-s").Expect(t, exit.OK, "elastic/kibana/good\n", "")
+	f.run("create", "elastic/kibana", "new", cheap).Expect(t, exit.Data, "", "was not changed")
 	if after, _ := os.ReadFile(f.file()); string(after) != string(data) {
 		t.Error("the file was changed")
 	}
@@ -143,13 +145,13 @@ func TestAMalformedFileIsListedWithAWarningAndNotEdited(t *testing.T) {
 func TestTheNameOfElasticsearchsToolSelectsServiceTokens(t *testing.T) {
 	dir := t.TempDir()
 	const name = "/usr/share/elasticsearch/bin/elasticsearch-service-tokens"
-	o := called(t, name, nil, "", "create", "elastic/fleet-server", "t", "--config", dir, cheap)
-	if o.code != exitOK || !strings.HasPrefix(o.stdout, "SERVICE_TOKEN elastic/fleet-server/t = ") {
+	o := commandtest.CalledAs(t, name, nil, "", "create", "elastic/fleet-server", "t", "--config", dir, cheap)
+	if o.Code != exit.OK || !strings.HasPrefix(o.Stdout, "SERVICE_TOKEN elastic/fleet-server/t = ") {
 		t.Errorf("%+v", o)
 	}
-	called(t, name, nil, "", "--config", dir, "list").expect(t, exitOK, "elastic/fleet-server/t\n", "")
-	called(t, name, nil, "", "node").expect(t, exitUsage, "", "ERROR: Unknown command [node]")
-	if o := called(t, name, nil, "", "--help"); o.code != exitOK || !strings.Contains(o.stdout, "elasticsearch-service-tokens COMMAND") {
+	commandtest.CalledAs(t, name, nil, "", "--config", dir, "list").Expect(t, exit.OK, "elastic/fleet-server/t\n", "")
+	commandtest.CalledAs(t, name, nil, "", "node").Expect(t, exit.Usage, "", "ERROR: Unknown command [node]")
+	if o := commandtest.CalledAs(t, name, nil, "", "--help"); o.Code != exit.OK || !strings.Contains(o.Stdout, "elasticsearch-service-tokens COMMAND") {
 		t.Errorf("%+v", o)
 	}
 }
@@ -170,9 +172,9 @@ func TestInvalidEntriesAreNotListed(t *testing.T) {
 	u := newUserTool(t)
 	hash := token.HashFast(token.SecretFrom("the-password")).Text()
 	u.write("service_tokens", "elastic/kibana/good:"+hash+"\nelastic/nobody/token1:"+hash+"\nelastic/kibana/_bad:"+hash+"\n")
-	o := jeton(t, nil, "", "service-tokens", "list", "--config", u.dir)
-	o.expect(t, exitOK, "elastic/kibana/good\n", "WARNING: ["+u.path("service_tokens")+"] line 2 has no effect")
-	o.expect(t, exitOK, "elastic/kibana/good\n", "line 3 has no effect")
+	o := commandtest.Jeton(t, nil, "", "service-tokens", "list", "--config", u.dir)
+	o.Expect(t, exit.OK, "elastic/kibana/good\n", "WARNING: ["+u.path("service_tokens")+"] line 2 has no effect")
+	o.Expect(t, exit.OK, "elastic/kibana/good\n", "line 3 has no effect")
 	u.write("users", "elastic:"+hash+"\njane:"+hash+"\n")
-	u.run("list").expect(t, exitOK, "jane           : -\n", "line 1 of users names a reserved user")
+	u.run("list").Expect(t, exit.OK, "jane           : -\n", "line 1 of users names a reserved user")
 }

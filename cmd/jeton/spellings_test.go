@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 )
 
@@ -20,42 +22,42 @@ func firstColumn(table string) string {
 func TestAPrintedNameIsAccepted(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w := newOwner(newOperator(t))
-		w.must("account", "create", "shop/web")
-		w.prints(w.do("token create shop/web/host1 --expires 90d"), exitOK, "created shop/web/host1")
-		token := firstColumn(w.must("token", "list"))
-		w.prints(w.do("token rotate", token), exitOK, "rotated shop/web/host1")
-		w.prints(w.do("token show", token), exitOK, "name shop/web/host1", "previous secret works until", "given to elastic")
-		w.prints(w.do("token show -o json", token), exitOK, `"service_account": "shop/web", "name": "host1"`)
-		w.prints(w.do("token list", token), exitOK, "host1 all")
-		w.prints(w.do("token delete", token), exitOK, "shop/web/host1 was revoked")
-		w.prints(w.do("token show", token), exitFailed, "token shop/web/host1 does not exist", "jeton token list shop/web")
-		w.prints(w.do("token show shop/gone/host1"), exitFailed, "account shop/gone does not exist")
-		w.prints(w.do("token revoke shop/web"), exitUsage, "ACCOUNT/NAME, such as shop/web/host1")
+		w := commandtest.NewOperator(t)
+		w.Must("account", "create", "shop/web")
+		w.Prints(w.Do("token create shop/web/host1 --expires 90d"), exit.OK, "created shop/web/host1")
+		token := firstColumn(w.Must("token", "list"))
+		w.Prints(w.Do("token rotate", token), exit.OK, "rotated shop/web/host1")
+		w.Prints(w.Do("token show", token), exit.OK, "name shop/web/host1", "previous secret works until", "given to elastic")
+		w.Prints(w.Do("token show -o json", token), exit.OK, `"service_account": "shop/web", "name": "host1"`)
+		w.Prints(w.Do("token list", token), exit.OK, "host1 all")
+		w.Prints(w.Do("token delete", token), exit.OK, "shop/web/host1 was revoked")
+		w.Prints(w.Do("token show", token), exit.Failed, "token shop/web/host1 does not exist", "jeton token list shop/web")
+		w.Prints(w.Do("token show shop/gone/host1"), exit.Failed, "account shop/gone does not exist")
+		w.Prints(w.Do("token revoke shop/web"), exit.Usage, "ACCOUNT/NAME, such as shop/web/host1")
 
-		w.must("settings", "set", "oauth.issuer=https://jeton.example")
-		w.must("issuer", "create", "ci", "--issuer-url", "https://ci.invalid")
-		w.prints(w.do("trust create shop/web/main --issuer ci --claim sub=main"), exitOK, "shop/web/main was created")
-		trust := firstColumn(w.must("trust", "list"))
-		w.prints(w.do("trust update --description deploys", trust), exitOK, "shop/web/main was updated")
-		w.prints(w.do("trust show", trust), exitOK, "deploys", "sub=main")
-		w.prints(w.do("trust delete", trust), exitOK, "shop/web/main was deleted")
+		w.Must("settings", "set", "oauth.issuer=https://jeton.example")
+		w.Must("issuer", "create", "ci", "--issuer-url", "https://ci.invalid")
+		w.Prints(w.Do("trust create shop/web/main --issuer ci --claim sub=main"), exit.OK, "shop/web/main was created")
+		trust := firstColumn(w.Must("trust", "list"))
+		w.Prints(w.Do("trust update --description deploys", trust), exit.OK, "shop/web/main was updated")
+		w.Prints(w.Do("trust show", trust), exit.OK, "deploys", "sub=main")
+		w.Prints(w.Do("trust delete", trust), exit.OK, "shop/web/main was deleted")
 	})
 
 	dir := t.TempDir()
-	jeton(t, nil, "", "service-tokens", "create", "elastic/fleet-server", "t", "--config", dir)
-	listed := strings.TrimSpace(jeton(t, nil, "", "service-tokens", "list", "--config", dir).stdout)
-	jeton(t, nil, "", "service-tokens", "delete", listed, "--config", dir).expect(t, exitOK, "", "")
-	jeton(t, nil, "", "service-tokens", "list", "--config", dir).expect(t, exitOK, "", "")
+	commandtest.Jeton(t, nil, "", "service-tokens", "create", "elastic/fleet-server", "t", "--config", dir)
+	listed := strings.TrimSpace(commandtest.Jeton(t, nil, "", "service-tokens", "list", "--config", dir).Stdout)
+	commandtest.Jeton(t, nil, "", "service-tokens", "delete", listed, "--config", dir).Expect(t, exit.OK, "", "")
+	commandtest.Jeton(t, nil, "", "service-tokens", "list", "--config", dir).Expect(t, exit.OK, "", "")
 }
 
 func TestAListTakesAPatternOrANamespace(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w := newOwner(newOperator(t), "shop/web", "shop/api", "shopping/list")
-		w.must("token", "create", "shop/web/soon", "--expires", "1d")
-		w.must("service", "create", "shop/orders")
-		w.must("service", "create", "shopping/carts")
+		w := commandtest.NewOperator(t).WithAccounts("shop/web", "shop/api", "shopping/list")
+		w.Must("token", "create", "shop/web/soon", "--expires", "1d")
+		w.Must("service", "create", "shop/orders")
+		w.Must("service", "create", "shopping/carts")
 		for line, want := range map[string]string{
 			"token list shop/*":                      "shop/api/t shop/web/soon shop/web/t",
 			"token list shop":                        "shop/api/t shop/web/soon shop/web/t",
@@ -71,22 +73,22 @@ func TestAListTakesAPatternOrANamespace(t *testing.T) {
 			"service list shop":                      "shop/orders",
 			"service list */carts":                   "shopping/carts",
 		} {
-			if got := firstColumn(w.must(strings.Fields(line)...)); got != want {
+			if got := firstColumn(w.Must(strings.Fields(line)...)); got != want {
 				t.Errorf("%s lists %q, want %q", line, got, want)
 			}
 		}
-		w.prints(w.do("token list mall"), exitOK, "nothing that you may see matches")
-		w.prints(w.do("token list mall/web"), exitFailed, "account mall/web does not exist")
-		w.prints(w.do("service list", ""), exitUsage, "the name is empty")
-		w.prints(w.do("token list", w.tokens["shop/web"]), exitUsage, "this is a secret")
+		w.Prints(w.Do("token list mall"), exit.OK, "nothing that you may see matches")
+		w.Prints(w.Do("token list mall/web"), exit.Failed, "account mall/web does not exist")
+		w.Prints(w.Do("service list", ""), exit.Usage, "the name is empty")
+		w.Prints(w.Do("token list", w.Tokens["shop/web"]), exit.Usage, "this is a secret")
 	})
 }
 
 func TestUpdateChangesOnlyWhatIsGivenAndCreatesNothing(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w := newOwner(newOperator(t))
-		w.must("settings", "set", "oauth.issuer=https://jeton.example")
+		w := commandtest.NewOperator(t)
+		w.Must("settings", "set", "oauth.issuer=https://jeton.example")
 		for _, c := range []struct{ kind, name, create, update, kept, changed string }{
 			{"account", "shop/web", "--description kept", "--role new", "kept", "new"},
 			{"service", "shop/orders", "--service-url https://kept.example", "--outage 1h", "kept.example", "1h"},
@@ -97,21 +99,21 @@ func TestUpdateChangesOnlyWhatIsGivenAndCreatesNothing(t *testing.T) {
 			{"role", "owner", "--manage old/* --may-grant kept", "--manage new/*", "kept", "new/*"},
 		} {
 			update := c.kind + " update " + c.name + " " + c.update
-			w.prints(w.do(update), exitFailed, c.name+" does not exist")
-			w.prints(w.do(c.kind+" create "+c.name+" "+c.create), exitOK, "was created")
-			w.prints(w.do(c.kind+" update "+c.name+" -o json"), exitUsage, "give a flag")
-			w.prints(w.do(update+" -o json"), exitOK, `"result": "updated"`)
-			if shown := w.prints(w.do(c.kind+" show "+c.name), exitOK, c.kept, c.changed); strings.Contains(shown.stdout, "old") {
-				t.Errorf("after %s, the replaced value is left:\n%s", update, shown.stdout)
+			w.Prints(w.Do(update), exit.Failed, c.name+" does not exist")
+			w.Prints(w.Do(c.kind+" create "+c.name+" "+c.create), exit.OK, "was created")
+			w.Prints(w.Do(c.kind+" update "+c.name+" -o json"), exit.Usage, "give a flag")
+			w.Prints(w.Do(update+" -o json"), exit.OK, `"result": "updated"`)
+			if shown := w.Prints(w.Do(c.kind+" show "+c.name), exit.OK, c.kept, c.changed); strings.Contains(shown.Stdout, "old") {
+				t.Errorf("after %s, the replaced value is left:\n%s", update, shown.Stdout)
 			}
 		}
-		w.prints(w.do("user update kim --role reader"), exitFailed, "user kim does not exist")
-		w.prints(jeton(t, w.env, "kims-password\n", "user", "create", "kim"), exitOK, "kim was created")
-		w.prints(w.do("user update kim --role reader"), exitOK, "kim was updated")
-		w.prints(jeton(t, append(w.env, "JETON_USER=kim", "JETON_PASSWORD=kims-password"), "", "whoami"), exitOK, "reader")
+		w.Prints(w.Do("user update kim --role reader"), exit.Failed, "user kim does not exist")
+		w.Prints(commandtest.Jeton(t, w.Env, "kims-password\n", "user", "create", "kim"), exit.OK, "kim was created")
+		w.Prints(w.Do("user update kim --role reader"), exit.OK, "kim was updated")
+		w.Prints(commandtest.Jeton(t, append(w.Env, "JETON_USER=kim", "JETON_PASSWORD=kims-password"), "", "whoami"), exit.OK, "reader")
 
-		exported := w.must("export", "-o", "json")
-		w.prints(w.apply(exported, "--check"), exitOK)
+		exported := w.Must("export", "-o", "json")
+		w.Prints(w.Apply(exported, "--check"), exit.OK)
 		if !strings.Contains(exported, `"url": "https://kept.example"`) {
 			t.Errorf("the export is not JSON:\n%s", exported)
 		}
@@ -121,21 +123,21 @@ func TestUpdateChangesOnlyWhatIsGivenAndCreatesNothing(t *testing.T) {
 func TestEarlierSpellingsKeepWorking(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		w := newOwner(newOperator(t), "shop/web")
+		w := commandtest.NewOperator(t).WithAccounts("shop/web")
 		file := filepath.Join(t.TempDir(), "web.token")
-		w.must("token", "create", "shop/web", "host1", "--expires", "30d", "--renewable", "-o", "value", "--output-file", file)
-		w.prints(w.do("token renew --file", file), exitOK, "is not due")
-		w.prints(w.do("token renew --token-file", file), exitOK, "is not due")
+		w.Must("token", "create", "shop/web", "host1", "--expires", "30d", "--renewable", "-o", "value", "--output-file", file)
+		w.Prints(w.Do("token renew --file", file), exit.OK, "is not due")
+		w.Prints(w.Do("token renew --token-file", file), exit.OK, "is not due")
 
-		w.must("service", "create", "shop/orders", "--url", "https://one.example")
-		w.prints(w.do("service create shop/orders --replace --description orders"), exitOK, "was replaced")
-		w.prints(w.do("service show shop/orders -o table"), exitOK, "https://one.example")
+		w.Must("service", "create", "shop/orders", "--url", "https://one.example")
+		w.Prints(w.Do("service create shop/orders --replace --description orders"), exit.OK, "was replaced")
+		w.Prints(w.Do("service show shop/orders -o table"), exit.OK, "https://one.example")
 		// Taken for a node's address, this --url would be sent the password.
-		w.must("service", "update", "shop/orders", "--url", "https://two.example")
-		w.prints(w.do("export -o yaml"), exitOK, "url: https://two.example")
+		w.Must("service", "update", "shop/orders", "--url", "https://two.example")
+		w.Prints(w.Do("export -o yaml"), exit.OK, "url: https://two.example")
 
-		w.prints(w.do("node join-token --ttl 1x"), exitUsage, `for --ttl: must be a whole number`)
-		if earlier, present := w.must("node", "ca", "-o", "pem"), w.must("ca", "cert"); earlier != present || !strings.Contains(present, "BEGIN CERTIFICATE") {
+		w.Prints(w.Do("node join-token --ttl 1x"), exit.Usage, `for --ttl: must be a whole number`)
+		if earlier, present := w.Must("node", "ca", "-o", "pem"), w.Must("ca", "cert"); earlier != present || !strings.Contains(present, "BEGIN CERTIFICATE") {
 			t.Errorf("node ca prints %s, and ca cert %s", earlier, present)
 		}
 	})

@@ -5,6 +5,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 )
 
 // With a mistyped name, a node would start with the default settings and bootstrap a cluster.
@@ -16,7 +19,7 @@ func TestAConfigDirectoryThatWasNamedMustExist(t *testing.T) {
 			{flags: []string{"--config", missing}},
 			{environ: []string{"JETON_PATH_CONF=" + missing}},
 		} {
-			jeton(t, named.environ, "", append(strings.Fields(command), named.flags...)...).expect(t, exitFailed, "",
+			commandtest.Jeton(t, named.environ, "", append(strings.Fields(command), named.flags...)...).Expect(t, exit.Failed, "",
 				"jeton: the config directory cannot be used: stat "+missing+": no such file or directory; correct --config or JETON_PATH_CONF, or create the directory\n")
 		}
 	}
@@ -29,5 +32,5 @@ func TestAConfigDirectoryThatWasNamedMustExist(t *testing.T) {
 }
 
 func TestAnUnknownSettingPreventsTheStart(t *testing.T) {
-	jeton(t, nil, "", "start", "--config", t.TempDir(), "-E", "nod.name=x").expect(t, exitFailed, "", "jeton: unknown setting [nod.name] in -E: did you mean [node.name]?\n")
+	commandtest.Jeton(t, nil, "", "start", "--config", t.TempDir(), "-E", "nod.name=x").Expect(t, exit.Failed, "", "jeton: unknown setting [nod.name] in -E: did you mean [node.name]?\n")
 }

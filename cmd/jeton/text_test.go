@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 	"jeton/security/token"
 	"jeton/security/userfile"
@@ -17,10 +19,10 @@ import (
 const spaced = " pass word " // with its spaces
 
 func TestCredentialsAreWhatWasMeant(t *testing.T) {
-	a := newAPI(t, map[string]string{"GET /_jeton/nodes": "{}"})
+	a := commandtest.NewStub(t, map[string]string{"GET /_jeton/nodes": "{}"})
 	file := filepath.Join(t.TempDir(), "secret")
 	for _, text := range testkit.AsWritten("abc") {
-		writeFile(t, file, text)
+		testkit.WriteFile(t, file, text)
 		basic := "Basic " + base64.StdEncoding.EncodeToString([]byte("abc:abc"))
 		for name, c := range map[string]struct {
 			env, flags []string
@@ -34,28 +36,28 @@ func TestCredentialsAreWhatWasMeant(t *testing.T) {
 			"an expanded value": {nil, []string{"--user", text, "--password-file", file + "\n"}, basic},
 		} {
 			env := append(c.env, "JETON_URL="+strings.Replace(text, "abc", a.URL, 1))
-			o := jeton(t, env, text, append([]string{"node", "list"}, c.flags...)...)
-			if got := a.header.Get("Authorization"); o.code != exitOK || got != c.want {
-				t.Errorf("%q from %s: %q, %s", text, name, got, o.stderr)
+			o := commandtest.Jeton(t, env, text, append([]string{"node", "list"}, c.flags...)...)
+			if got := a.Header.Get("Authorization"); o.Code != exit.OK || got != c.want {
+				t.Errorf("%q from %s: %q, %s", text, name, got, o.Stderr)
 			}
-			a.header = http.Header{}
+			a.Header = http.Header{}
 		}
 	}
 }
 
 func TestANewPasswordIsWhatWasMeant(t *testing.T) {
 	u := newUserTool(t)
-	u.run("useradd", "jane", "-p", "first-password").expect(t, exitOK, "", "")
+	u.run("useradd", "jane", "-p", "first-password").Expect(t, exit.OK, "", "")
 	n := newResetNode(t, accepted)
 	for _, text := range testkit.AsWritten(spaced) {
 		u.write("secret", text)
-		u.run("passwd", "jane", "--password-file", u.path("secret")).expect(t, exitOK, "", "with a space")
+		u.run("passwd", "jane", "--password-file", u.path("secret")).Expect(t, exit.OK, "", "with a space")
 		u.expectPassword("jane", spaced)
-		u.runWith(text, "passwd", "jane").expect(t, exitOK, "", "with a space")
+		u.runWith(text, "passwd", "jane").Expect(t, exit.OK, "", "with a space")
 		u.expectPassword("jane", spaced)
-		u.run("passwd", "jane", "-p", text).expect(t, exitOK, "", "with a space")
+		u.run("passwd", "jane", "-p", text).Expect(t, exit.OK, "", "with a space")
 		u.expectPassword("jane", spaced)
-		if n.reset(t, text, "-u", "elastic", "-i", "-s", "-b").expect(t, exitOK, "", ""); n.set != spaced {
+		if n.reset(t, text, "-u", "elastic", "-i", "-s", "-b").Expect(t, exit.OK, "", ""); n.set != spaced {
 			t.Errorf("%q sets %q", text, n.set)
 		}
 	}
@@ -73,14 +75,14 @@ func TestFilesMayBeginWithAByteOrderMark(t *testing.T) {
 	u.write("users_roles", mark+"watcher:jane\r\n")
 	u.write("roles.yml", mark+"watcher: { cluster: [ monitor ] }\r\n")
 	u.write("service_tokens", mark+"elastic/kibana/first:"+hash+"\r\n")
-	u.run("list").expect(t, exitOK, "jane           : watcher\njoe            : -\n", "")
-	u.run("passwd", "jane", "-p", "another-password").expect(t, exitOK, "", "")
+	u.run("list").Expect(t, exit.OK, "jane           : watcher\njoe            : -\n", "")
+	u.run("passwd", "jane", "-p", "another-password").Expect(t, exit.OK, "", "")
 	u.expectPassword("jane", "another-password")
-	u.run("userdel", "jane").expect(t, exitOK, "", "")
+	u.run("userdel", "jane").Expect(t, exit.OK, "", "")
 	if users, wrong, err := userfile.Read(u.dir); err != nil || wrong != nil || strings.Join(users.Names(), " ") != "joe" {
 		t.Errorf("%v %v %v", users.Names(), wrong, err)
 	}
-	jeton(t, nil, "", "service-tokens", "list", "--config", u.dir).expect(t, exitOK, "elastic/kibana/first\n", "")
+	commandtest.Jeton(t, nil, "", "service-tokens", "list", "--config", u.dir).Expect(t, exit.OK, "elastic/kibana/first\n", "")
 }
 
 func TestACAMayBeginWithAByteOrderMark(t *testing.T) {
@@ -88,8 +90,8 @@ func TestACAMayBeginWithAByteOrderMark(t *testing.T) {
 	defer server.Close()
 	ca := filepath.Join(t.TempDir(), "ca.crt")
 	text := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))
-	writeFile(t, ca, "\uFEFF"+strings.ReplaceAll(text, "\n", "\r\n"))
-	if o := jeton(t, []string{"JETON_TOKEN=abc"}, "", "node", "list", "--url", server.URL, "--cacert", ca); o.code != exitOK {
+	testkit.WriteFile(t, ca, "\uFEFF"+strings.ReplaceAll(text, "\n", "\r\n"))
+	if o := commandtest.Jeton(t, []string{"JETON_TOKEN=abc"}, "", "node", "list", "--url", server.URL, "--cacert", ca); o.Code != exit.OK {
 		t.Errorf("%+v", o)
 	}
 }

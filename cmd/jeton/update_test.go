@@ -5,6 +5,8 @@ import (
 	"strings"
 	"sync"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
 )
 
@@ -20,43 +22,43 @@ func (a applying) overtaken(meanwhile func()) applying {
 }
 
 func commandsLoseNoUpdate(a applying) {
-	run := func(as applying, line string) outcome { return as.run("", strings.Fields(line)...) }
+	run := func(as applying, line string) commandtest.Outcome { return as.Jeton(strings.Fields(line)...) }
 	after := func(line string) applying {
-		return a.overtaken(func() { a.has(run(a, line), exitOK) })
+		return a.overtaken(func() { a.Has(run(a, line), exit.OK) })
 	}
-	a.must("account", "create", "racing/another") // listed first, with another ETag
-	a.must("account", "create", "racing/ci")
+	a.Value("account", "create", "racing/another") // listed first, with another ETag
+	a.Value("account", "create", "racing/ci")
 
-	a.has(run(after("account create racing/ci --replace --role superuser"), "account disable racing/ci"), exitOK)
-	a.has(run(a, "account show racing/ci -o json"), exitOK, `"superuser"`, `"enabled": false`)
+	a.Has(run(after("account create racing/ci --replace --role superuser"), "account disable racing/ci"), exit.OK)
+	a.Has(run(a, "account show racing/ci -o json"), exit.OK, `"superuser"`, `"enabled": false`)
 
-	a.must("account", "enable", "racing/ci")
-	a.has(run(after("account disable racing/ci"), "account create racing/ci --replace --description mine"), exitOK)
-	a.has(run(a, "account show racing/ci -o json"), exitOK, `"mine"`, `"enabled": false`)
+	a.Value("account", "enable", "racing/ci")
+	a.Has(run(after("account disable racing/ci"), "account create racing/ci --replace --description mine"), exit.OK)
+	a.Has(run(a, "account show racing/ci -o json"), exit.OK, `"mine"`, `"enabled": false`)
 
 	for _, account := range []string{"racing/ci", "elastic/fleet-server"} {
-		a.has(run(a, "trust create "+account+" t --issuer github --claim repository_id=1"), exitOK)
-		a.has(run(a, "trust create "+account+" t --replace --description first"), exitOK, "was replaced")
+		a.Has(run(a, "trust create "+account+" t --issuer github --claim repository_id=1"), exit.OK)
+		a.Has(run(a, "trust create "+account+" t --replace --description first"), exit.OK, "was replaced")
 	}
-	a.has(run(after("trust create racing/ci t --replace --claim repository_id=2"), "trust create racing/ci t --replace --description mine"), exitOK)
-	a.has(run(a, "trust show racing/ci t -o json"), exitOK, `"mine"`, `"repository_id": "2"`)
+	a.Has(run(after("trust create racing/ci t --replace --claim repository_id=2"), "trust create racing/ci t --replace --description mine"), exit.OK)
+	a.Has(run(a, "trust show racing/ci t -o json"), exit.OK, `"mine"`, `"repository_id": "2"`)
 
-	a.has(run(after("issuer create github --replace --audience theirs"), "issuer create github --replace --preset github"), exitOK)
-	a.has(run(a, "issuer show github -o json"), exitOK, `"audience": "theirs"`)
+	a.Has(run(after("issuer create github --replace --audience theirs"), "issuer create github --replace --preset github"), exit.OK)
+	a.Has(run(a, "issuer show github -o json"), exit.OK, `"audience": "theirs"`)
 
-	a.has(run(after("account delete racing/ci --force"), "account enable racing/ci"), exitFailed, "account racing/ci does not exist")
-	a.has(run(a, "account show racing/ci"), exitFailed, "does not exist")
+	a.Has(run(after("account delete racing/ci --force"), "account enable racing/ci"), exit.Failed, "account racing/ci does not exist")
+	a.Has(run(a, "account show racing/ci"), exit.Failed, "does not exist")
 
-	a.has(run(after("role create racing --application theirs:read"), "role create racing"), exitFailed, "role racing already exists")
-	a.has(run(a, "role show racing"), exitOK, "theirs")
-	replacing := after("role delete racing").run(`{"cluster":["monitor"]}`, "role", "create", "racing", "--replace", "--file", "-")
-	a.has(replacing, exitOK, "racing was created")
+	a.Has(run(after("role create racing --application theirs:read"), "role create racing"), exit.Failed, "role racing already exists")
+	a.Has(run(a, "role show racing"), exit.OK, "theirs")
+	replacing := after("role delete racing").Input(`{"cluster":["monitor"]}`).Jeton("role", "create", "racing", "--replace", "--file", "-")
+	a.Has(replacing, exit.OK, "racing was created")
 }
 
 // The node of the story supports conditions, so a proxy responds as earlier releases do: a node
 // without the configuration, and one whose cluster has such a member.
 func commandsWorkWithoutConditions(a applying) {
-	a.must("account", "create", "older/ci")
+	a.Value("account", "create", "older/ci")
 	node := a.reverseProxy()
 	for _, status := range []int{http.StatusBadRequest, http.StatusConflict} {
 		proxy := testkit.Serve(a.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -66,9 +68,9 @@ func commandsWorkWithoutConditions(a applying) {
 				node.ServeHTTP(w, r)
 			}
 		}))
-		older := applying{a.T, proxy.URL, a.token}
-		a.must("account", "enable", "older/ci")
-		older.must("account", "disable", "older/ci")
-		a.has(a.run("", "account", "show", "older/ci", "-o", "json"), exitOK, `"enabled": false`)
+		older := a.at(proxy.URL)
+		a.Value("account", "enable", "older/ci")
+		older.Value("account", "disable", "older/ci")
+		a.Has(a.Jeton("account", "show", "older/ci", "-o", "json"), exit.OK, `"enabled": false`)
 	}
 }

@@ -13,8 +13,17 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/program"
 	"jeton/internal/system/machine"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 )
+
+// Main is the TestMain of a package below cmd/integration. The test binary is also the program that
+// programtest starts.
+func Main(m *testing.M) {
+	story.RelaxTimeouts()
+	programtest.Main(m, func() { program.Main("dev") })
+}
 
 // Run runs a command line, which begins with the program's name, and returns the exit code.
 func Run(t testing.TB, args []string, stdin io.Reader, stdout, stderr io.Writer, environ []string) int {
@@ -23,6 +32,21 @@ func Run(t testing.TB, args []string, stdin io.Reader, stdout, stderr io.Writer,
 		time.Sleep(5 * time.Millisecond)
 	}
 	return program.Run(t.Context(), newProgram(t, stdin, stdout, stderr, environ), args)
+}
+
+// Outcome is the result of a command, in this process or in its own.
+type Outcome = programtest.Outcome
+
+// Jeton runs a command with only the variables of environ. A Terminal is handier for several commands.
+func Jeton(t testing.TB, environ []string, stdin string, args ...string) Outcome {
+	return CalledAs(t, "/usr/bin/jeton", environ, stdin, args...)
+}
+
+// CalledAs runs the program under the name of a link, such as elasticsearch-users.
+func CalledAs(t testing.TB, name string, environ []string, stdin string, args ...string) Outcome {
+	var stdout, stderr testkit.Log
+	code := Run(t, append([]string{name}, args...), strings.NewReader(stdin), &stdout, &stderr, environ)
+	return Outcome{Code: code, Stdout: stdout.String(), Stderr: stderr.String()}
 }
 
 func newProgram(t testing.TB, stdin io.Reader, stdout, stderr io.Writer, environ []string) *cli.Program {

@@ -161,7 +161,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/testing/story",
-		ours:    []string{"internal/integrity", "internal/testing/testkit", "node", "node/nodetest", "security/token"},
+		ours:    []string{"admin/backup", "fsm", "internal/integrity", "internal/testing/testkit", "node", "node/nodetest", "security/token"},
 		foreign: []string{"github.com/hashicorp/raft"},
 	},
 	{
@@ -488,8 +488,12 @@ var rules = []rule{
 		pkg: "internal/testing/memnet",
 	},
 	{
-		pkg:  "cmd/internal/commandtest",
-		ours: []string{"cmd/internal/cli", "cmd/internal/cli/program", "internal/testing/testkit"},
+		pkg:     "cmd/internal/commandtest",
+		ours:    []string{"cmd/internal/cli", "cmd/internal/cli/program", "cmd/internal/commandtest/exit", "internal/testing/programtest", "internal/testing/story", "internal/testing/testkit", "node/nodetest"},
+		foreign: []string{"golang.org/x/sys"},
+	},
+	{
+		pkg: "cmd/internal/commandtest/exit",
 	},
 	{
 		pkg:  "internal/testing/testkit",

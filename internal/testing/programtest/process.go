@@ -257,6 +257,9 @@ type Outcome struct {
 	Stdout, Stderr string
 }
 
+// Text returns the standard output, followed by the standard error.
+func (o Outcome) Text() string { return o.Stdout + o.Stderr }
+
 // Expect fails the test unless the command exited with code and printed exactly stdout.
 // stderr must occur in its standard error.
 func (o Outcome) Expect(t *testing.T, code int, stdout, stderr string) {

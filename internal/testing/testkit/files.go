@@ -2,6 +2,8 @@ package testkit
 
 import (
 	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -21,4 +23,24 @@ func ReadFile(t *testing.T, path string) string {
 		t.Fatal(err)
 	}
 	return string(data)
+}
+
+// TempFile returns the path of a new file with the text.
+func TempFile(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "file")
+	WriteFile(t, path, text)
+	return path
+}
+
+// OpenToOthers lets other accounts reach a temporary directory.
+func OpenToOthers(t *testing.T, dir string) {
+	t.Helper()
+	// With GOTMPDIR, the directories of tests are not below os.TempDir.
+	shared := filepath.Dir(filepath.Dir(t.TempDir()))
+	for ; strings.HasPrefix(dir, shared+"/"); dir = filepath.Dir(dir) {
+		if err := os.Chmod(dir, 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
 }

@@ -2,6 +2,7 @@ package testkit
 
 import (
 	"crypto/tls"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -92,4 +93,24 @@ func ServeTLS(t testing.TB, handler http.Handler) *httptest.Server {
 	s.StartTLS()
 	s.Client().Transport.(*http.Transport).DialContext = Machine(t).DialContext
 	return s
+}
+
+// Get sends a GET on a new connection. An empty bearer sends no credential.
+func Get(t *testing.T, url, bearer string) (status int, body string, err error) {
+	request, err := http.NewRequestWithContext(Within(t, Patience), http.MethodGet, url, nil)
+	if err != nil {
+		return 0, "", err
+	}
+	if bearer != "" {
+		request.Header.Set("Authorization", "Bearer "+bearer)
+	}
+	client := Client(t)
+	defer client.CloseIdleConnections()
+	response, err := client.Do(request)
+	if err != nil {
+		return 0, "", err
+	}
+	defer response.Body.Close()
+	data, err := io.ReadAll(response.Body)
+	return response.StatusCode, string(data), err
 }

@@ -53,6 +53,16 @@ func WantError(t testing.TB, err error, parts ...string) {
 	}
 }
 
+// WantIn fails the test unless the text contains all parts.
+func WantIn(t testing.TB, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is not in:\n%s", part, text)
+		}
+	}
+}
+
 // Log is a buffer that can be read while others write to it.
 type Log struct {
 	mu   sync.Mutex

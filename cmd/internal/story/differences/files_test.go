@@ -1,7 +1,6 @@
 package differences_test
 
 import (
-	"bytes"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -19,12 +18,8 @@ const fleetServer = "elastic/fleet-server"
 // command runs jeton against the node, and returns both outputs with single spaces. It must succeed.
 func (w *world) command(n *nodetest.Node, stdin string, args ...string) string {
 	w.t.Helper()
-	var out bytes.Buffer
-	env := []string{"JETON_URL=" + n.URL(), "JETON_USER=elastic", "JETON_PASSWORD=" + w.Password, "JETON_PATH_CONF=" + story.ConfigOf(n, "")}
-	if code := commandtest.Run(w.t, append([]string{"jeton"}, args...), strings.NewReader(stdin), &out, &out, env); code != 0 {
-		w.t.Fatalf("%v: exit code %d: %s", args, code, &out)
-	}
-	return strings.Join(strings.Fields(out.String()), " ")
+	admin := commandtest.Admin(w.t, n.URL()).With("JETON_PATH_CONF=" + story.ConfigOf(n, ""))
+	return strings.Join(strings.Fields(admin.Input(stdin).Expect(0, args...)), " ")
 }
 
 // prints waits until the command's output has all the texts.

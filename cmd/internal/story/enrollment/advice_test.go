@@ -15,46 +15,46 @@ import (
 func TestARestoreNamesTheMachinesThatItLocksOut(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		steady, again, late := s.enroll("shop/web/steady --expires 1h"), s.enroll("shop/web/again --expires 1h"), s.newDirectory()
-		unused := s.ann.run("jeton token create shop/web/late --enroll").stdout
+		unused := s.ann.Succeeds("jeton token create shop/web/late --enroll").Stdout
 		backup := filepath.Join(s.TempDir(), "backup")
-		s.admin.run("jeton backup save " + backup)
+		s.admin.Succeeds("jeton backup save " + backup)
 		time.Sleep(40 * time.Minute)
-		s.machine(unused).run("jeton enroll " + late)
-		s.machine(s.ann.run("jeton token rotate shop/web/again --enroll").stdout).run("jeton enroll " + again)
+		s.machine(unused).Succeeds("jeton enroll " + late)
+		s.machine(s.ann.Succeeds("jeton token rotate shop/web/again --enroll").Stdout).Succeeds("jeton enroll " + again)
 		added := s.enroll("shop/web/added")
-		s.ann.run("jeton token create shop/web/delivered")
+		s.ann.Succeeds("jeton token create shop/web/delivered")
 
 		for _, flags := range []string{"--dry-run ", ""} {
-			s.admin.run("jeton backup restore "+flags+backup, "'jeton token create ACCOUNT/NAME --enroll': shop/web/added\n")
+			s.admin.Succeeds("jeton backup restore "+flags+backup, "'jeton token create ACCOUNT/NAME --enroll': shop/web/added\n")
 		}
-		s.admin.run("jeton backup restore --bring-back "+backup,
+		s.admin.Succeeds("jeton backup restore --bring-back "+backup,
 			"'jeton token rotate ACCOUNT/NAME --enroll': shop/web/again shop/web/late\n", "'jeton token renew': shop/web/steady\n")
 		s.wantStatus(http.StatusOK, s.file(steady, "token"))
 		for dir, repair := range map[string]string{added: "create shop/web/added", again: "rotate shop/web/again", late: "rotate shop/web/late"} {
 			s.wantStatus(http.StatusUnauthorized, s.file(dir, "token"))
-			s.machine(s.ann.run("jeton token " + repair + " --enroll").stdout).run("jeton enroll " + dir)
+			s.machine(s.ann.Succeeds("jeton token " + repair + " --enroll").Stdout).Succeeds("jeton enroll " + dir)
 			s.wantStatus(http.StatusOK, s.file(dir, "token"))
 		}
 
 		other := newSite(s.T, nodetest.StartWith(s.T, 1, nodetest.Options{Settings: []string{story.TokenServiceOn, "xpack.security.http.ssl.enabled=true"}}))
-		other.admin.run("jeton backup restore "+backup, "--enroll': shop/web/late\n", "--enroll': shop/web/again shop/web/steady\n", "enrolled after the backup")
+		other.admin.Succeeds("jeton backup restore "+backup, "--enroll': shop/web/late\n", "--enroll': shop/web/again shop/web/steady\n", "enrolled after the backup")
 	})
 }
 
 func TestAdviceAboutAnEnrolledMachineIsToEnrollAgain(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		dir := s.enroll("shop/web/host1 --expires 20m")
-		leak := terminal{s.T, s.ann.environ, s.file(dir, "token")}
-		leak.run("jeton token inspect --value-file -", "jeton token rotate", "--enroll --grace 0")
+		leak := s.ann.Input(s.file(dir, "token"))
+		leak.Succeeds("jeton token inspect --value-file -", "jeton token rotate", "--enroll --grace 0")
 		time.Sleep(11 * time.Minute)
-		s.machine("").run("jeton token renew --identity "+dir, "renewed")
-		leak.run("jeton token revoke --value-file -", "was renewed from", "--enroll --grace 0")
+		s.machine("").Succeeds("jeton token renew --identity "+dir, "renewed")
+		leak.Succeeds("jeton token revoke --value-file -", "was renewed from", "--enroll --grace 0")
 
-		text := s.ann.run("jeton token rotate shop/web/host1 --enroll").stdout
+		text := s.ann.Succeeds("jeton token rotate shop/web/host1 --enroll").Stdout
 		s.wantStatus(http.StatusOK, s.file(dir, "token"))
 		time.Sleep(2 * time.Minute)
-		s.admin.run("jeton status", "is still in use", "'jeton enroll'")
-		s.machine(text).run("jeton enroll " + dir)
-		s.ann.run("jeton token revoke --value-file "+dir+"/token", "jeton token create", "--enroll")
+		s.admin.Succeeds("jeton status", "is still in use", "'jeton enroll'")
+		s.machine(text).Succeeds("jeton enroll " + dir)
+		s.ann.Succeeds("jeton token revoke --value-file "+dir+"/token", "jeton token create", "--enroll")
 	})
 }

@@ -25,28 +25,28 @@ func (s *site) restartNodes() {
 
 func TestEnrolledMachinesRenewAndFollowRotationsOfTheCA(t *testing.T) {
 	tell(t, 1, func(s *site) {
-		s.ann.run(createService)
+		s.ann.Succeeds(createService)
 		guard, proxy, timer := s.enroll("shop/orders/a --expires 10m"), s.enroll("shop/web/a --expires 10m"), s.enroll("shop/web/timer")
 		call, stop := s.serve(guard, proxy)
 		for range 2 {
-			unused := s.ann.run("jeton token create shop/web --enroll").stdout
-			s.admin.run("jeton ca rotate --prepare")
-			s.machine(unused).exits(1, "jeton enroll "+s.newDirectory(), "the CA was replaced")
-			meanwhile := s.ann.run("jeton token create shop/web --enroll").stdout
-			s.trust(s.ann.run("jeton ca cert").stdout)
-			s.machine("").run("jeton token renew --identity "+timer, "stored the cluster's changed CA")
+			unused := s.ann.Succeeds("jeton token create shop/web --enroll").Stdout
+			s.admin.Succeeds("jeton ca rotate --prepare")
+			s.machine(unused).Exits(1, "jeton enroll "+s.newDirectory(), "the CA was replaced")
+			meanwhile := s.ann.Succeeds("jeton token create shop/web --enroll").Stdout
+			s.trust(s.ann.Succeeds("jeton ca cert").Stdout)
+			s.machine("").Succeeds("jeton token renew --identity "+timer, "stored the cluster's changed CA")
 			time.Sleep(5 * time.Minute)
-			s.admin.run("jeton ca rotate --if-ready")
-			s.machine(unused).exits(1, "jeton enroll "+s.newDirectory(), "if the cluster's CA was replaced")
-			s.machine(meanwhile).run("jeton enroll " + s.newDirectory())
+			s.admin.Succeeds("jeton ca rotate --if-ready")
+			s.machine(unused).Exits(1, "jeton enroll "+s.newDirectory(), "if the cluster's CA was replaced")
+			s.machine(meanwhile).Succeeds("jeton enroll " + s.newDirectory())
 			s.restartNodes()
 			call()
 
 			time.Sleep(5 * time.Minute)
-			s.machine("").run("jeton token renew --identity " + timer)
+			s.machine("").Succeeds("jeton token renew --identity " + timer)
 			for _, dir := range []string{guard, proxy, timer} {
 				_, got, _ := strings.Cut(s.file(dir, "ca.crt"), "\n") // without its comment
-				if want := strings.TrimSpace(s.ann.run("jeton ca cert").stdout); got != want {
+				if want := strings.TrimSpace(s.ann.Succeeds("jeton ca cert").Stdout); got != want {
 					s.Fatalf("a machine trusts\n%s\nand not only\n%s", got, want)
 				}
 			}
@@ -59,7 +59,7 @@ func TestEnrolledMachinesRenewAndFollowRotationsOfTheCA(t *testing.T) {
 
 func TestOnlyAMachineThatIsConnectedFollowsARotationWithoutPreparation(t *testing.T) {
 	tell(t, 1, func(s *site) {
-		s.ann.run(createService)
+		s.ann.Succeeds(createService)
 		asleep := s.enroll("shop/web/asleep")
 		before := s.file(asleep, "ca.crt")
 		call, _ := s.serve(s.enroll("shop/orders/a"), s.enroll("shop/web/a"))
@@ -70,12 +70,12 @@ func TestOnlyAMachineThatIsConnectedFollowsARotationWithoutPreparation(t *testin
 		s.restartNodes()
 		call()
 
-		s.machine("").exits(1, "jeton token renew --identity "+asleep, "has missed a CA rotation")
+		s.machine("").Exits(1, "jeton token renew --identity "+asleep, "has missed a CA rotation")
 		if s.file(asleep, "ca.crt") != before {
 			s.Error("a machine has taken a CA from a node that it could not verify")
 		}
-		s.machine(s.ann.run("jeton token rotate shop/web/asleep --enroll").stdout).run("jeton enroll " + asleep)
-		s.machine("").run("jeton token renew --identity " + asleep)
+		s.machine(s.ann.Succeeds("jeton token rotate shop/web/asleep --enroll").Stdout).Succeeds("jeton enroll " + asleep)
+		s.machine("").Succeeds("jeton token renew --identity " + asleep)
 	})
 }
 
@@ -85,9 +85,9 @@ func TestACAThatSomebodyAddsOutlastsARotation(t *testing.T) {
 		company := testkit.ReadFile(s.T, testkit.CompanyCertificate(s.T, "localhost").CA)
 		testkit.WriteFile(s.T, dir+"/ca.crt", s.file(dir, "ca.crt")+"\n"+company)
 		for _, step := range []string{"jeton ca rotate --prepare", "jeton ca rotate"} {
-			s.admin.run(step)
-			s.trust(s.admin.run("jeton ca cert").stdout)
-			s.machine("").run("jeton token renew --identity "+dir, "changed CA")
+			s.admin.Succeeds(step)
+			s.trust(s.admin.Succeeds("jeton ca cert").Stdout)
+			s.machine("").Succeeds("jeton token renew --identity "+dir, "changed CA")
 		}
 		if got := s.file(dir, "ca.crt") + "\n"; !strings.Contains(got, company) || strings.Contains(got, first) {
 			s.Errorf("the machine trusts:\n%s", got)
@@ -107,8 +107,8 @@ func TestAStringCarriesTheCompanysCAAndTheMachineKeepsIt(t *testing.T) {
 		s.furnish(url)
 
 		dir := s.newDirectory()
-		s.machine(s.ann.run("jeton token create shop/web/host1 --enroll").stdout).run("jeton enroll "+dir, c.Nodes[0].URL()+" is left out")
-		s.machine("").run("jeton token renew --identity " + dir)
+		s.machine(s.ann.Succeeds("jeton token create shop/web/host1 --enroll").Stdout).Succeeds("jeton enroll "+dir, c.Nodes[0].URL()+" is left out")
+		s.machine("").Succeeds("jeton token renew --identity " + dir)
 		if company, _ := os.ReadFile(files.CA); s.file(dir, "url") != url || s.file(dir, "ca.crt")+"\n" != string(company) {
 			t.Errorf("the machine reaches %s, and trusts:\n%s", s.file(dir, "url"), s.file(dir, "ca.crt"))
 		}

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -19,40 +18,12 @@ import (
 
 func TestMain(m *testing.M) { story.Main(m) }
 
-// A terminal runs commands. A new machine's has no variables.
-type terminal struct {
-	*testing.T
-	environ []string
-	stdin   string
-}
-
-type output struct{ stdout, stderr string }
-
-func (o output) String() string { return o.stdout + o.stderr }
-
-// exits runs a command line without quotes, and expects an exit code and some parts of its output.
-func (at terminal) exits(want int, line string, parts ...string) output {
-	at.Helper()
-	var stdout, stderr testkit.Log
-	code := commandtest.Run(at.T, strings.Fields(line), strings.NewReader(at.stdin), &stdout, &stderr, at.environ)
-	o := output{stdout.String(), stderr.String()}
-	if code != want || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(o.String(), part) }) {
-		at.Fatalf("%s exits with %d, want %d and %q in:\n%s", line, code, want, parts, o)
-	}
-	return o
-}
-
-func (at terminal) run(line string, parts ...string) output {
-	at.Helper()
-	return at.exits(0, line, parts...)
-}
-
 // site is a cluster with TLS, the accounts shop/web and shop/orders, and the user ann of their team.
 type site struct {
 	*testing.T
 	cluster    *nodetest.Cluster
 	caFile     string
-	admin, ann terminal
+	admin, ann commandtest.Terminal
 	proxyURL   string // serve sets it
 }
 
@@ -81,11 +52,11 @@ func newSite(t *testing.T, c *nodetest.Cluster) *site {
 
 func (s *site) furnish(url string) {
 	environ := []string{"JETON_URL=" + url, "JETON_CACERT=" + s.caFile, "JETON_PASSWORD=" + nodetest.Password}
-	s.admin, s.ann = terminal{s.T, environ, nodetest.Password}, terminal{s.T, append([]string{"JETON_USER=ann"}, environ...), ""}
-	s.admin.run("jeton role create shop --manage shop/* --may-grant shop")
-	s.admin.run("jeton user create ann --role shop --new-password-file -")
-	s.ann.run("jeton account create shop/web")
-	s.ann.run("jeton account create shop/orders")
+	s.admin, s.ann = commandtest.NewTerminal(s.T, environ...).Input(nodetest.Password), commandtest.NewTerminal(s.T, append([]string{"JETON_USER=ann"}, environ...)...)
+	s.admin.Succeeds("jeton role create shop --manage shop/* --may-grant shop")
+	s.admin.Succeeds("jeton user create ann --role shop --new-password-file -")
+	s.ann.Succeeds("jeton account create shop/web")
+	s.ann.Succeeds("jeton account create shop/orders")
 }
 
 // trust gives the people, and the test's own requests, these CAs.
@@ -95,7 +66,9 @@ func (s *site) trust(cas string) {
 }
 
 // machine returns the terminal of a new machine, into which somebody pastes the text.
-func (s *site) machine(text string) terminal { return terminal{T: s.T, stdin: text} }
+func (s *site) machine(text string) commandtest.Terminal {
+	return commandtest.Terminal{T: s.T, Stdin: text}
+}
 
 func (s *site) newDirectory() string { return filepath.Join(s.TempDir(), "lib", "identity") }
 
@@ -103,7 +76,7 @@ func (s *site) newDirectory() string { return filepath.Join(s.TempDir(), "lib", 
 func (s *site) enroll(token string) string {
 	s.Helper()
 	dir := s.newDirectory()
-	s.machine(s.ann.run("jeton token create --enroll " + token).stdout).run("jeton enroll " + dir)
+	s.machine(s.ann.Succeeds("jeton token create --enroll " + token).Stdout).Succeeds("jeton enroll " + dir)
 	return dir
 }
 

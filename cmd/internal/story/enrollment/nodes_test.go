@@ -24,14 +24,14 @@ import (
 func (s *site) addNode() *nodetest.Node {
 	n := s.cluster.Add()
 	s.cluster.WaitReady()
-	s.admin.environ[0], s.ann.environ[1] = "JETON_URL="+n.URL(), "JETON_URL="+n.URL()
+	s.admin.Env[0], s.ann.Env[1] = "JETON_URL="+n.URL(), "JETON_URL="+n.URL()
 	return n
 }
 
-func (s *site) leave(n *nodetest.Node) output {
+func (s *site) leave(n *nodetest.Node) commandtest.Outcome {
 	s.Helper()
 	defer n.Stop()
-	return s.admin.run("jeton node leave --url " + n.URL())
+	return s.admin.Succeeds("jeton node leave --url " + n.URL())
 }
 
 // wantURLs expects these addresses in a directory, in any order, and in the form of JETON_URL.
@@ -52,7 +52,7 @@ func keepCalling(call func(), d time.Duration) {
 
 func TestEnrolledMachinesOutliveAllNodes(t *testing.T) {
 	tell(t, 3, func(s *site) {
-		s.ann.run(createService)
+		s.ann.Succeeds(createService)
 		guard, proxy, timer := s.enroll("shop/orders/a --expires 10m"), s.enroll("shop/web/a --expires 10m"), s.enroll("shop/web/timer")
 		if err := os.Remove(proxy + "/cluster.json"); err != nil { // as if 0.6.0 had enrolled it
 			s.Fatal(err)
@@ -62,13 +62,13 @@ func TestEnrolledMachinesOutliveAllNodes(t *testing.T) {
 		for _, old := range slices.Clone(s.cluster.Nodes) {
 			urls = append(urls, s.addNode().URL())
 			keepCalling(call, 150*time.Second)
-			s.machine("").run("jeton token renew --identity "+timer, "stored the nodes' changed addresses")
-			if said := s.leave(old).stderr; said != fleet.AuditAdvice {
+			s.machine("").Succeeds("jeton token renew --identity "+timer, "stored the nodes' changed addresses")
+			if said := s.leave(old).Stderr; said != fleet.AuditAdvice {
 				s.Errorf("a removal that harms nobody says:\n%s", said)
 			}
 		}
 		keepCalling(call, 2*time.Minute)
-		s.machine("").run("jeton token renew --identity " + timer)
+		s.machine("").Succeeds("jeton token renew --identity " + timer)
 		for _, dir := range []string{guard, proxy, timer} {
 			s.wantURLs(dir, urls...)
 		}
@@ -79,21 +79,21 @@ func TestEnrolledMachinesOutliveAllNodes(t *testing.T) {
 
 func TestARemovalNamesTheProcessesThatItLeavesWithoutAnAddress(t *testing.T) {
 	tell(t, 1, func(s *site) {
-		s.ann.run(createService)
+		s.ann.Succeeds(createService)
 		first, dir := s.cluster.Nodes[0], s.enroll("shop/web/a")
 		for service, flags := range map[string][]string{
 			"shop/follows": nil, "shop/fixed": {"--url", first.URL()}, "shop/balanced": {"--url", strings.Replace(first.URL(), "127.0.0.1", "localhost", 1)},
 		} {
-			s.ann.run("jeton service create " + service + " --rule web:accounts=shop/web")
+			s.ann.Succeeds("jeton service create " + service + " --rule web:accounts=shop/web")
 			commandtest.Start(s.T, nil, append([]string{"proxy", service + "=0", "--identity", dir, "--to", service + "=http://127.0.0.1:1"}, flags...)...).Ready()
 		}
 		commandtest.Start(s.T, nil, "guard", "shop/orders", "--identity", s.enroll("shop/orders/a"), "--url", first.URL(), "--listen", "0", "--upstream", "http://127.0.0.1:1").Ready()
 		s.addNode()
 		time.Sleep(3 * time.Minute)
 
-		said := s.admin.run("jeton node remove "+first.Name, "no member's address left", "shop/fixed", "shop/orders", "load balancer", "was removed")
-		_, unchecked, _ := strings.Cut(said.stderr, "load balancer")
-		if strings.Contains(said.stderr, "shop/follows") || !strings.Contains(unchecked, "shop/balanced") || strings.Count(unchecked, "connected") != 1 {
+		said := s.admin.Succeeds("jeton node remove "+first.Name, "no member's address left", "shop/fixed", "shop/orders", "load balancer", "was removed")
+		_, unchecked, _ := strings.Cut(said.Stderr, "load balancer")
+		if strings.Contains(said.Stderr, "shop/follows") || !strings.Contains(unchecked, "shop/balanced") || strings.Count(unchecked, "connected") != 1 {
 			s.Errorf("the warning names the wrong processes:\n%s", said)
 		}
 	})
@@ -110,11 +110,11 @@ func TestAMachineKeepsWhatAPersonHasAddedToItsAddresses(t *testing.T) {
 		}
 		second := s.addNode()
 		for _, dir := range dirs {
-			s.machine("").run("jeton token renew --identity " + dir)
+			s.machine("").Succeeds("jeton token renew --identity " + dir)
 		}
 		s.leave(first)
 		for way, dir := range dirs {
-			s.machine("").run("jeton token renew --identity " + dir)
+			s.machine("").Succeeds("jeton token renew --identity " + dir)
 			got := s.file(dir, "url")
 			if strings.Contains(got, first.ClientAddress()) || !strings.Contains(got, "# Ask the platform team.\n"+balancer+" # the load balancer\n") || !strings.HasSuffix(got, second.URL()) {
 				s.Errorf("%s: the file has:\n%s", way, got)
@@ -159,7 +159,7 @@ func TestAMachineUsesNoAddressAtWhichADifferentClusterAnswers(t *testing.T) {
 			_ = other.Serve(tls.NewListener(listener, &tls.Config{Certificates: []tls.Certificate{certificate}}))
 		}()
 
-		s.machine("").run("jeton token renew --identity "+dir, address+" is not added")
+		s.machine("").Succeeds("jeton token renew --identity "+dir, address+" is not added")
 		s.wantURLs(dir, c.Nodes[0].URL(), c.Nodes[1].URL())
 		if requests.String() != "/_jeton/login/info \"\"\n" {
 			t.Errorf("the other server has received:\n%s", &requests)
@@ -167,7 +167,7 @@ func TestAMachineUsesNoAddressAtWhichADifferentClusterAnswers(t *testing.T) {
 
 		// The machine had learned the address before the other cluster took it.
 		testkit.WriteFile(t, dir+"/url", "https://"+address+","+c.Nodes[0].URL())
-		s.machine("").run("jeton token renew --identity "+dir, "is not due")
+		s.machine("").Succeeds("jeton token renew --identity "+dir, "is not due")
 		if strings.Contains(requests.String(), "Bearer") {
 			t.Error("the other server has received the token")
 		}
@@ -182,21 +182,21 @@ func plainSite(t *testing.T) *site {
 func TestWithoutTLSOnlyEnrollingAgainRepairsRunningProcesses(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := plainSite(t)
-		s.ann.run(createService)
+		s.ann.Succeeds(createService)
 		first, guard, proxy := s.cluster.Nodes[0], s.enroll("shop/orders/a"), s.enroll("shop/web/a")
 		call, _ := s.serve(guard, proxy)
 		s.addNode()
 		time.Sleep(3 * time.Minute)
 		s.wantURLs(guard, first.URL())
 		s.leave(first)
-		s.machine("").exits(1, "jeton token renew --identity "+guard, "(from "+guard+"/url)", "has been replaced")
+		s.machine("").Exits(1, "jeton token renew --identity "+guard, "(from "+guard+"/url)", "has been replaced")
 
-		s.machine(s.ann.run("jeton token rotate shop/orders/a --enroll --grace 0").stdout).run("jeton enroll " + guard)
+		s.machine(s.ann.Succeeds("jeton token rotate shop/orders/a --enroll --grace 0").Stdout).Succeeds("jeton enroll " + guard)
 		time.Sleep(25 * time.Minute)
 		if status, body := s.get(s.proxyURL); status != http.StatusServiceUnavailable || !strings.Contains(body, "cannot log in") || !strings.Contains(body, proxy+"/url") {
 			s.Errorf("a proxy whose access token has expired answers %d %s", status, body)
 		}
-		s.machine(s.ann.run("jeton token rotate shop/web/a --enroll --grace 0").stdout).run("jeton enroll " + proxy)
+		s.machine(s.ann.Succeeds("jeton token rotate shop/web/a --enroll --grace 0").Stdout).Succeeds("jeton enroll " + proxy)
 		time.Sleep(10 * time.Second)
 		call()
 	})
@@ -204,7 +204,7 @@ func TestWithoutTLSOnlyEnrollingAgainRepairsRunningProcesses(t *testing.T) {
 
 func TestAnUnusableFileDoesNotBreakARunningProcess(t *testing.T) {
 	tell(t, 1, func(s *site) {
-		s.ann.run(createService)
+		s.ann.Succeeds(createService)
 		guard, proxy := s.enroll("shop/orders/a --expires 10m"), s.enroll("shop/web/a --expires 10m")
 		call, _ := s.serve(guard, proxy)
 		if err := os.Remove(guard + "/ca.crt"); err != nil {
@@ -224,7 +224,7 @@ func TestAMachineKeepsAPreviousAddressUntilAnotherAddressWorks(t *testing.T) {
 		n.KeepAddress()
 		n.Begin("http.publish_port=1").Wait()
 		time.Sleep(time.Minute)
-		s.machine("").run("jeton token renew --identity "+dir, ":1 is not added")
+		s.machine("").Succeeds("jeton token renew --identity "+dir, ":1 is not added")
 		s.wantURLs(dir, previous)
 	})
 }

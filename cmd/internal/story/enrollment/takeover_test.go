@@ -50,7 +50,7 @@ func (s *site) takeOver(address string) net.Listener {
 
 func (s *site) wantNoForeignToken() {
 	s.Helper()
-	if n := strings.Count(s.admin.run("jeton audit -o json").stdout, "authentication_failed"); n > 0 {
+	if n := strings.Count(s.admin.Succeeds("jeton audit -o json").Stdout, "authentication_failed"); n > 0 {
 		s.Errorf("the cluster has received a different cluster's tokens %d times", n)
 	}
 }
@@ -59,7 +59,7 @@ func TestMachinesSkipADifferentClusterAtTheAddressOfAMember(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		start := company(t)
 		production := start(3)
-		production.ann.run(createService)
+		production.ann.Succeeds(createService)
 		guard, proxy := production.enroll("shop/orders/a"), production.enroll("shop/web/a")
 		call, _ := production.serve(guard, proxy)
 
@@ -68,7 +68,7 @@ func TestMachinesSkipADifferentClusterAtTheAddressOfAMember(t *testing.T) {
 		defer staging.takeOver(lost.ClientAddress()).Close()
 		time.Sleep(2 * time.Minute)
 		call()
-		production.machine("").run("jeton token renew --identity " + guard)
+		production.machine("").Succeeds("jeton token renew --identity " + guard)
 		staging.wantNoForeignToken()
 	})
 }
@@ -77,10 +77,10 @@ func TestANewClusterAtTheSameAddressGetsTokensOnlyAfterARestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		start, backup := company(t), filepath.Join(t.TempDir(), "backup")
 		s := start(1)
-		s.ann.run(createService)
+		s.ann.Succeeds(createService)
 		guard, proxy := s.enroll("shop/orders/a"), s.enroll("shop/web/a")
 		call, _ := s.serve(guard, proxy)
-		s.admin.run("jeton backup save " + backup)
+		s.admin.Succeeds("jeton backup save " + backup)
 
 		for range 2 { // the second new cluster does not descend from the first new cluster
 			lost := s.cluster.Nodes[0]
@@ -89,9 +89,9 @@ func TestANewClusterAtTheSameAddressGetsTokensOnlyAfterARestore(t *testing.T) {
 			defer s.takeOver(lost.ClientAddress()).Close()
 			time.Sleep(2 * time.Minute)
 			s.wantNoForeignToken()
-			s.machine("").exits(1, "jeton token renew --identity "+guard, "a different cluster", "jeton enroll --replace")
+			s.machine("").Exits(1, "jeton token renew --identity "+guard, "a different cluster", "jeton enroll --replace")
 
-			s.admin.run("jeton backup restore " + backup)
+			s.admin.Succeeds("jeton backup restore " + backup)
 			time.Sleep(2 * time.Minute)
 			call()
 		}

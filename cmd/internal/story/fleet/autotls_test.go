@@ -27,10 +27,10 @@ func TestAutoTLSTakesThreeCommandsAndNoFile(t *testing.T) {
 	dnstest.Run(t, func(dns *dnstest.Server) {
 		f := newEmptyFarm(t, dns, 1)
 		dns.Add("api1.example")
-		f.jeton("account", "create", "shop/orders")
-		f.jeton("account", "create", "shop/web")
+		f.Must("account", "create", "shop/orders")
+		f.Must("account", "create", "shop/web")
 
-		f.jeton("service", "create", "shop/orders", "--rule", "web: accounts=shop/web", "--service-url", "https://api1.example:8443", "--tls", "auto")
+		f.Must("service", "create", "shop/orders", "--rule", "web: accounts=shop/web", "--service-url", "https://api1.example:8443", "--tls", "auto")
 		f.enrolled("shop/orders", "24h", "guard", "shop/orders", "--listen", "0.0.0.0:8443", "--tls", "auto", "--upstream", f.upstream)
 		proxy := f.enrolled("shop/web", "24h", "proxy", "shop/orders=8001")
 
@@ -82,7 +82,7 @@ func TestAutoTLSFollowsNewRootsWithoutARestart(t *testing.T) {
 
 		// The proxies' rate limit for logins must not delay a second rotation.
 		for _, event := range []string{"rotate-roots", "a second rotate-roots"} {
-			f.jeton("service", "rotate-roots", "--yes")
+			f.Must("service", "rotate-roots", "--yes")
 			wantNewRoots(event, services)
 		}
 
@@ -94,7 +94,7 @@ func TestAutoTLSFollowsNewRootsWithoutARestart(t *testing.T) {
 		// This follows docs/operate/backup.md. Guards cannot reach the empty cluster, because it has a different CA.
 		backup, passphrase := filepath.Join(f.dir, "backup"), filepath.Join(f.dir, "passphrase")
 		f.replace(passphrase, "a passphrase for the CA")
-		f.jeton("backup", "save", backup, "--passphrase-file", passphrase)
+		f.Must("backup", "save", backup, "--passphrase-file", passphrase)
 		previousCA := testkit.ReadFile(t, f.caFile)
 		f.killNodes()
 		f.wipe(f.nodes...)
@@ -106,7 +106,7 @@ func TestAutoTLSFollowsNewRootsWithoutARestart(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
-		f.jeton("backup", "restore", backup, "--passphrase-file", passphrase)
+		f.Must("backup", "restore", backup, "--passphrase-file", passphrase)
 		f.replace(f.caFile, previousCA)
 		wantNewRoots("the restore", services)
 	})
@@ -143,9 +143,9 @@ type encrypted struct {
 func (f *farm) newEncrypted(name string, outage time.Duration) *encrypted {
 	host, caller := name+".example", "shop/"+name+"-caller"
 	s := &encrypted{farm: f, name: "shop/" + name, address: host + ":8443", balancer: newBalancer(f.T, f.dns.Add(host)+":8443")}
-	f.jeton("account", "create", s.name)
-	f.jeton("account", "create", caller)
-	f.jeton("service", "create", s.name, "--rule", "web: accounts="+caller, "--service-url", "https://"+s.address, "--tls", "auto",
+	f.Must("account", "create", s.name)
+	f.Must("account", "create", caller)
+	f.Must("service", "create", s.name, "--rule", "web: accounts="+caller, "--service-url", "https://"+s.address, "--tls", "auto",
 		"--outage", fmt.Sprintf("%.0fs", outage.Seconds()))
 	s.startGuard()
 	s.proxy = f.enrolled(caller, "24h", "proxy", s.name+"=0")
@@ -192,7 +192,7 @@ func (s *encrypted) must(what string, err error) {
 	}
 }
 
-func (s *encrypted) currentRoot() string { return s.jeton("service", "cert", s.name) }
+func (s *encrypted) currentRoot() string { return s.Expect(0, "service", "cert", s.name) }
 
 func (s *encrypted) call() error {
 	return passes(testkit.Within(s.T, testkit.Patience), s.proxy, "/", discard)

@@ -6,11 +6,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"jeton/internal/testing/testkit"
 )
 
 // distribute gives the administrator and some processes the cluster's certificates.
 func (s *site) distribute(to ...*process) {
-	certificates := s.run("node", "ca").Stdout
+	certificates := s.Jeton("node", "ca").Stdout
 	s.replace(s.caFile, certificates)
 	s.cluster.Trust([]byte(certificates))
 	for _, p := range to {
@@ -27,22 +29,22 @@ func TestARotationOfTheCAKnowsWhoIsReady(t *testing.T) {
 		time.Sleep(time.Minute)
 		s.refuses("run `jeton ca rotate --prepare`", "ca", "rotate", "--if-ready")
 
-		s.jeton("ca", "rotate", "--prepare")
+		s.Must("ca", "rotate", "--prepare")
 		s.distribute(guard)
-		status := s.jeton("ca", "status")
-		s.wantIn(status, "lack the next CA", "shop/web", "are not visible")
+		status := s.Expect(0, "ca", "status")
+		testkit.WantIn(s.T, status, "lack the next CA", "shop/web", "are not visible")
 		if strings.Contains(status, " guard ") {
 			s.Errorf("a guard that is ready or gone is named:\n%s", status)
 		}
-		s.wantIn(s.finding("lack the next CA"), "the proxy of shop/web")
+		testkit.WantIn(s.T, s.finding("lack the next CA"), "the proxy of shop/web")
 		s.refuses("shop/web", "ca", "rotate", "--if-ready")
-		s.wantIn(s.as("billing").jeton("ca", "status"), "you may see only")
+		testkit.WantIn(s.T, s.as("billing").Expect(0, "ca", "status"), "you may see only")
 
 		s.distribute(proxy)
 		s.wantQuiet()
 		s.refuses("once the list is complete", "ca", "rotate", "--if-ready")
 		time.Sleep(warmUp)
-		s.wantIn(s.jeton("ca", "rotate", "--if-ready"), "No guard or proxy lacks the next CA", "the cluster's CA is now")
+		testkit.WantIn(s.T, s.Expect(0, "ca", "rotate", "--if-ready"), "No guard or proxy lacks the next CA", "the cluster's CA is now")
 		s.distribute(guard, proxy)
 		s.wantQuiet()
 	})
@@ -52,12 +54,12 @@ func TestAScriptIsOnlyWarnedAndTheStatusNamesWhoWasLeftBehind(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		s.service("shop/orders")
 		guard := s.guard("shop/orders")
-		s.jeton("ca", "rotate", "--prepare")
+		s.Must("ca", "rotate", "--prepare")
 		s.distribute()
-		s.wantIn(s.jeton("ca", "rotate"), "shop/orders", "warning: switching although")
+		testkit.WantIn(s.T, s.Expect(0, "ca", "rotate"), "shop/orders", "warning: switching although")
 		s.distribute()
 		time.Sleep(warmUp) // its connection lasts, and it reports again
-		s.wantIn(s.finding("lack the cluster's CA"), "the guard of shop/orders")
+		testkit.WantIn(s.T, s.finding("lack the cluster's CA"), "the guard of shop/orders")
 		s.distribute(guard)
 		s.wantQuiet()
 	})
@@ -68,7 +70,7 @@ func TestARotationWaitsForAPartitionedGuardButNotForAReplacedProxy(t *testing.T)
 		s.service("shop/orders", "--outage", "1h")
 		guard := s.guard("shop/orders")
 		s.proxy("shop/orders").kill()
-		s.jeton("ca", "rotate", "--prepare")
+		s.Must("ca", "rotate", "--prepare")
 		s.distribute()
 		guard.link.cut.Store(true)
 		time.Sleep(warmUp)
@@ -77,7 +79,7 @@ func TestARotationWaitsForAPartitionedGuardButNotForAReplacedProxy(t *testing.T)
 		guard.link.cut.Store(false)
 		s.distribute(guard)
 		time.Sleep(lostAfter)
-		s.jeton("ca", "rotate", "--if-ready")
+		s.Must("ca", "rotate", "--if-ready")
 		s.distribute()
 	})
 }

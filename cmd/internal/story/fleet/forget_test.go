@@ -31,15 +31,15 @@ func TestTheOwnerDeclaresALostGuardDead(t *testing.T) {
 		time.Sleep(lostAfter)
 		forget := s.as("shop").remedy("revocations warn", strings.TrimPrefix(doomed.url, "http://127.0.0.1"), "last contact")
 		s.as("billing").refuses("no instance that you manage", forget...)
-		s.wantIn(s.as("shop").jeton(forget...), "the guarantee now rests on this statement")
-		s.jeton(forget...) // again, by somebody else
+		testkit.WantIn(s.T, s.as("shop").Expect(0, forget...), "the guarantee now rests on this statement")
+		s.Must(forget...) // again, by somebody else
 
 		s.wantNoWarning()
 		s.wantQuiet()
 		s.wantFleet("guard shop/orders connected", "guard shop/orders forgotten")
-		s.wantIn(s.jeton("status"), "note: for another 59m", "by shop")
-		s.wantIn(s.as("shop").jeton("fleet", "list"), "forgotten by shop")
-		s.wantIn(s.jeton("audit", "--action", "forget_instance", "-o", "json"), `"shop"`, forget[2])
+		testkit.WantIn(s.T, s.Expect(0, "status"), "note: for another 59m", "by shop")
+		testkit.WantIn(s.T, s.as("shop").Expect(0, "fleet", "list"), "forgotten by shop")
+		testkit.WantIn(s.T, s.Expect(0, "audit", "--action", "forget_instance", "-o", "json"), `"shop"`, forget[2])
 	})
 }
 
@@ -50,7 +50,7 @@ func TestAPartitionedGuardThatWasDeclaredDeadCountsAgainOnceItReturns(t *testing
 		for _, silence := range []time.Duration{6 * time.Second, absentAfter} { // its node still has the session, or has dropped it
 			g.link.cut.Store(true)
 			time.Sleep(silence)
-			s.jeton(s.remedy("revocations warn")...)
+			s.Must(s.remedy("revocations warn")...)
 			g.link.cut.Store(false)
 			time.Sleep(20 * time.Second)
 			s.wantFleet("guard shop/orders connected")
@@ -66,7 +66,7 @@ func TestAGuardThatIsKilledWhileItDrainsLeavesNoWarning(t *testing.T) {
 		s.service("shop/orders", "--outage", "1h")
 		g := s.guard("shop/orders")
 		req, _ := http.NewRequestWithContext(s.Context(), http.MethodGet, g.url+"/stream", nil) // the URL is valid
-		req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(s.run("token", "create", "shop/web", "stream").Stdout))
+		req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(s.Jeton("token", "create", "shop/web", "stream").Stdout))
 		stream, err := testkit.Client(s.T).Do(req)
 		if err != nil || stream.StatusCode != http.StatusOK {
 			s.Fatal(stream, err)
@@ -88,7 +88,7 @@ func TestAnAdministratorDeclaresARemovedNodeDeadButNotItsGuards(t *testing.T) {
 		g := s.guard("shop/orders")
 		var crashed string
 		for _, n := range s.cluster.Nodes {
-			if strings.Contains(s.jeton("service", "show", "shop/orders"), " "+n.Name+" ") {
+			if strings.Contains(s.Expect(0, "service", "show", "shop/orders"), " "+n.Name+" ") {
 				g.link.cut.Store(true)
 				crashed = n.Name
 				n.Drop()
@@ -96,17 +96,17 @@ func TestAnAdministratorDeclaresARemovedNodeDeadButNotItsGuards(t *testing.T) {
 			}
 		}
 		time.Sleep(lostAfter)
-		s.wantIn(s.finding("the guard of shop/orders"), "first start or remove "+crashed)
+		testkit.WantIn(s.T, s.finding("the guard of shop/orders"), "first start or remove "+crashed)
 		s.refuses("may be in contact with a node that does not respond", "fleet", "forget", s.fleet().Instances[0].ID)
-		s.jeton("node", "remove", crashed)
+		s.Must("node", "remove", crashed)
 		forget := s.remedy("the removed node " + crashed)
 		s.as("shop").refuses("no instance that you manage", forget...)
-		s.jeton("fleet", "forget", crashed)
+		s.Must("fleet", "forget", crashed)
 		s.wantFleet("node forgotten", "guard shop/orders lost")
 		s.wantWarning("shop/orders")
 		s.wantMetric(`jeton_outage_remaining_seconds{at="lost_guard",service="shop/orders"}`, true)
 
-		s.jeton(s.remedy("the guard of shop/orders")...)
+		s.Must(s.remedy("the guard of shop/orders")...)
 		s.wantNoWarning()
 	})
 }
@@ -117,18 +117,18 @@ func TestAnAdministratorEndsTheWarningsAfterARecovery(t *testing.T) {
 		s.guard("shop/orders")
 		n := s.cluster.Nodes[0]
 		n.Drop()
-		s.jeton("node", "recover", "--confirm", "--config", filepath.Join(n.Dir, "config"), "-E", "path.data="+filepath.Join(n.Dir, "data"))
+		s.Must("node", "recover", "--confirm", "--config", filepath.Join(n.Dir, "config"), "-E", "path.data="+filepath.Join(n.Dir, "data"))
 		n.RestartAtSameAddress()
 		s.cluster.WaitReady()
 		time.Sleep(absentAfter)
 		s.wantWarning("a previous cluster")
 
-		s.jeton(s.remedy("the previous cluster")...)
+		s.Must(s.remedy("the previous cluster")...)
 		if s.finding("the removed node") != "" { // the survivor has a new id, and may not have recorded its stop
-			s.jeton(s.remedy("the removed node")...)
+			s.Must(s.remedy("the removed node")...)
 		}
 		s.wantNoWarning()
-		s.wantIn(s.jeton("status"), "note: for another 23h59m", "the previous cluster by elastic")
+		testkit.WantIn(s.T, s.Expect(0, "status"), "note: for another 23h59m", "the previous cluster by elastic")
 	})
 }
 
@@ -137,10 +137,10 @@ func TestEndingTheWarningsDoesNotHideAnAbsenceThatNobodyHasSeen(t *testing.T) {
 		s.service("shop/orders", "--outage", "1h")
 		s.guard("shop/orders").kill()
 		time.Sleep(lostAfter)
-		s.jeton(s.remedy("revocations warn")...)
+		s.Must(s.remedy("revocations warn")...)
 		time.Sleep(absentAfter)
-		s.wantIn(s.jeton("status"), "as declared")
-		s.wantIn(s.jeton(s.remedy("shop/orders has no guard")...), "no longer reported")
+		testkit.WantIn(s.T, s.Expect(0, "status"), "as declared")
+		testkit.WantIn(s.T, s.Expect(0, s.remedy("shop/orders has no guard")...), "no longer reported")
 		s.wantOnlyUnasked()
 	})
 }

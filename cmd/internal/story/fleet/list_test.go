@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -29,7 +30,7 @@ func TestTheListHasEachGuardAndProxyAndATeamSeesItsOwn(t *testing.T) {
 		if selected := s.fleet("billing/*").Instances; len(selected) != 2 {
 			s.Errorf("the pattern selects %+v", selected)
 		}
-		s.wantIn(s.jeton("fleet", "list"), "the list may be incomplete: a node has started")
+		testkit.WantIn(s.T, s.Expect(0, "fleet", "list"), "the list may be incomplete: a node has started")
 
 		// Proxies report to one node, so the others learn of them only with their next report.
 		s.restartOneByOne()
@@ -39,7 +40,7 @@ func TestTheListHasEachGuardAndProxyAndATeamSeesItsOwn(t *testing.T) {
 			}
 		}
 		s.wantFleet(all...)
-		s.wantIn(s.jeton("fleet", "list"), "The list has been complete since")
+		testkit.WantIn(s.T, s.Expect(0, "fleet", "list"), "The list has been complete since")
 
 		job.Stop()
 		s.wantFleet(all[:2]...)
@@ -66,7 +67,7 @@ func TestAServiceWhoseLastGuardHasVanishedIsNamedAlsoAfterAllNodesHaveRestarted(
 		}
 		s.cluster.WaitReady()
 		time.Sleep(absentAfter)
-		s.wantIn(s.as("shop").finding("shop/orders has no guard"), strings.TrimPrefix(last.url, "http://127.0.0.1"))
+		testkit.WantIn(s.T, s.as("shop").finding("shop/orders has no guard"), strings.TrimPrefix(last.url, "http://127.0.0.1"))
 		s.wantMetric(alert, true)
 		s.as("billing").wantQuiet()
 
@@ -79,7 +80,7 @@ func TestAServiceWhoseLastGuardHasVanishedIsNamedAlsoAfterAllNodesHaveRestarted(
 
 		s.guard("shop/orders").kill() // the service moves behind a gateway
 		time.Sleep(absentAfter)
-		s.as("shop").jeton(s.remedy("shop/orders has no guard")...)
+		s.as("shop").Must(s.remedy("shop/orders has no guard")...)
 		time.Sleep(absentAfter)
 		s.wantFleet()
 		s.wantOnlyUnasked()
@@ -89,7 +90,7 @@ func TestAServiceWhoseLastGuardHasVanishedIsNamedAlsoAfterAllNodesHaveRestarted(
 func TestAGuardOfAnEarlierReleaseIsListedByItsSession(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		s.service("shop/orders", "--outage", "1h")
-		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/orders", "old").Stdout))
+		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.Jeton("token", "create", "shop/orders", "old").Stdout))
 		const lease = "/_jeton/service/shop/orders/_lease"
 		session, _ := n.Do(http.MethodPost, lease, `{"name":"old $(host)\n","level":5,"floor":0}`, token).JSON(s.T)["session"].(string)
 		n.Do(http.MethodPost, lease, `{"session":"`+session+`","floor":0}`, token)
@@ -99,7 +100,7 @@ func TestAGuardOfAnEarlierReleaseIsListedByItsSession(t *testing.T) {
 		}
 		time.Sleep(absentAfter)
 		s.wantFleet("guard shop/orders lost")
-		s.jeton("fleet", "forget", connected.ID)
+		s.Must("fleet", "forget", connected.ID)
 		s.wantNoWarning()
 	})
 }
@@ -108,9 +109,9 @@ func TestAServiceCannotReportInTheNameOfItsCaller(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		s.service("billing/ledger")
 		file := filepath.Join(s.TempDir(), "token")
-		s.jeton("token", "create", "shop/web", "main", "--output-file", file)
-		confined := s.run("login", "shop/web", "--token-file", file, "--service", "billing/ledger")
-		for _, token := range []string{confined.Stdout, s.run("token", "create", "billing/ledger", "own").Stdout} {
+		s.Must("token", "create", "shop/web", "main", "--output-file", file)
+		confined := s.Jeton("login", "shop/web", "--token-file", file, "--service", "billing/ledger")
+		for _, token := range []string{confined.Stdout, s.Jeton("token", "create", "billing/ledger", "own").Stdout} {
 			a := s.cluster.Nodes[0].Do(http.MethodPost, "/_jeton/fleet/proxy/shop/web", `{"instance":"x","services":{"billing/ledger":""}}`, nodetest.Bearer(strings.TrimSpace(token)))
 			if token == "" || a.Status != http.StatusForbidden && a.Status != http.StatusUnauthorized {
 				s.Errorf("the report gets %d: %s %s", a.Status, a.Body, confined.Stderr)
@@ -124,12 +125,12 @@ func TestAProxyThatAServiceNoLongerAdmitsIsNamed(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		s.service("shop/orders")
 		s.service("billing/ledger")
-		s.jeton("service", "create", "billing/ledger", "--replace", "--url", "http://127.0.0.1:1", "--rule", "web: accounts=billing/web")
+		s.Must("service", "create", "billing/ledger", "--replace", "--url", "http://127.0.0.1:1", "--rule", "web: accounts=billing/web")
 		s.proxy("shop/orders", "billing/ledger")
 		s.wantFleet("proxy shop/orders connected", "proxy billing/ledger connected not_admitted")
-		s.wantIn(s.as("shop").finding("the proxy of shop/web"), "cannot call billing/ledger")
+		testkit.WantIn(s.T, s.as("shop").finding("the proxy of shop/web"), "cannot call billing/ledger")
 
-		s.jeton("service", "create", "billing/ledger", "--replace", "--url", "http://127.0.0.1:1", "--rule", "web: accounts=shop/web")
+		s.Must("service", "create", "billing/ledger", "--replace", "--url", "http://127.0.0.1:1", "--rule", "web: accounts=shop/web")
 		time.Sleep(70 * time.Second)
 		s.wantOnlyUnasked()
 	})
@@ -139,7 +140,7 @@ func TestARenewableTokenThatExpiredInUseIsNamedButNotThatOfAFinishedJob(t *testi
 	tell(t, 1, func(s *site) {
 		n := s.cluster.Nodes[0]
 		create := func(name string) nodetest.Option {
-			return nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/web", name, "--renewable", "--expires", "4h").Stdout))
+			return nodetest.Bearer(strings.TrimSpace(s.Jeton("token", "create", "shop/web", name, "--renewable", "--expires", "4h").Stdout))
 		}
 		// The node is down in between, because virtual hours are expensive while it runs.
 		after := func(d time.Duration) {
@@ -155,7 +156,7 @@ func TestARenewableTokenThatExpiredInUseIsNamedButNotThatOfAFinishedJob(t *testi
 		after(time.Hour)
 		time.Sleep(65 * time.Second) // for the upkeep
 		s.wantMetric(`jeton_service_token_expired_in_use{account="shop/web",token="stuck"} 1`, true)
-		s.jeton(s.remedy("shop/web/stuck", "while it was in use")...)
+		s.Must(s.remedy("shop/web/stuck", "while it was in use")...)
 		if line := s.finding("the token"); line != "" {
 			s.Errorf("the status says: %s", line)
 		}
@@ -169,7 +170,7 @@ func TestAGuardThatDiesJustAsItsPredecessorShutsDownIsMissed(t *testing.T) {
 		previous.Stop()
 		next.kill()
 		time.Sleep(absentAfter)
-		s.wantIn(s.finding("shop/orders has no guard"), strings.TrimPrefix(next.url, "http://127.0.0.1"))
+		testkit.WantIn(s.T, s.finding("shop/orders has no guard"), strings.TrimPrefix(next.url, "http://127.0.0.1"))
 	})
 }
 
@@ -177,12 +178,12 @@ func TestAGuardThatDiesJustAsItsPredecessorShutsDownIsMissed(t *testing.T) {
 func TestAGuardOfAnEarlierReleaseIsMissedOnlyIfItWasRefused(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		s.service("shop/orders")
-		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/orders", "old").Stdout))
+		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.Jeton("token", "create", "shop/orders", "old").Stdout))
 		const lease = "/_jeton/service/shop/orders/_lease"
 		for _, refused := range []bool{false, true} {
 			session, _ := n.Do(http.MethodPost, lease, `{"name":"old","level":5}`, token).JSON(s.T)["session"].(string)
 			if time.Sleep(2 * time.Second); refused {
-				s.jeton("token", "revoke", "shop/orders", "old")
+				s.Must("token", "revoke", "shop/orders", "old")
 			}
 			n.Do(http.MethodPost, lease, `{"session":"`+session+`","end":true}`, token, nodetest.Header("X-Jeton-Guard", session))
 			time.Sleep(absentAfter)
@@ -200,6 +201,6 @@ func TestTheTableBeginsWithTheLost(t *testing.T) {
 		s.guard("billing/ledger")
 		s.guard("shop/orders").kill()
 		time.Sleep(absentAfter)
-		s.wantIn(strings.Split(s.run("fleet", "list").Stdout, "\n")[1], "lost")
+		testkit.WantIn(s.T, strings.Split(s.Jeton("fleet", "list").Stdout, "\n")[1], "lost")
 	})
 }

@@ -36,62 +36,34 @@ const (
 	lostAfter, absentAfter, warmUp = 12 * time.Second, 45 * time.Second, 140 * time.Second
 )
 
-// terminal runs commands as one user.
-type terminal struct {
-	*testing.T
-	environ func() []string
-	user    string
+// fleetUser is the terminal of a user who looks at the fleet and its status.
+type fleetUser struct {
+	commandtest.Terminal
+	user string
 }
 
-func (s terminal) as(user string) terminal {
-	s.user = user
-	return s
-}
-
-func (s terminal) run(args ...string) programtest.Outcome {
-	var stdout, stderr testkit.Log
-	environ := append(s.environ(), "JETON_USER="+s.user)
-	code := commandtest.Run(s.T, append([]string{"jeton"}, args...), strings.NewReader(""), &stdout, &stderr, environ)
-	return programtest.Outcome{Code: code, Stdout: stdout.String(), Stderr: stderr.String()}
-}
-
-// jeton runs a command that must succeed, and returns all that it prints.
-func (s terminal) jeton(args ...string) string {
-	s.Helper()
-	o := s.run(args...)
-	if o.Code != 0 {
-		s.Fatalf("jeton %s exits with %d: %s", args, o.Code, o.Stderr)
-	}
-	return o.Stdout + o.Stderr
+func (s fleetUser) as(user string) fleetUser {
+	return fleetUser{s.With("JETON_USER=" + user), user}
 }
 
 // refuses runs a command that must fail with a message.
-func (s terminal) refuses(message string, args ...string) {
+func (s fleetUser) refuses(message string, args ...string) {
 	s.Helper()
-	if o := s.run(args...); o.Code != 1 || !strings.Contains(o.Stderr, message) {
+	if o := s.Jeton(args...); o.Code != 1 || !strings.Contains(o.Stderr, message) {
 		s.Fatalf("jeton %s exits with %d, want 1 and %q in: %s", args, o.Code, message, o.Stderr)
 	}
 }
 
-func (s terminal) wantIn(text string, parts ...string) {
+func (s fleetUser) fleet(pattern ...string) (list client.Fleet) {
 	s.Helper()
-	for _, part := range parts {
-		if !strings.Contains(text, part) {
-			s.Fatalf("%q is missing in:\n%s", part, text)
-		}
-	}
-}
-
-func (s terminal) fleet(pattern ...string) (list client.Fleet) {
-	s.Helper()
-	if o := s.run(append([]string{"fleet", "list", "-o", "json"}, pattern...)...); json.Unmarshal([]byte(o.Stdout), &list) != nil {
+	if o := s.Jeton(append([]string{"fleet", "list", "-o", "json"}, pattern...)...); json.Unmarshal([]byte(o.Stdout), &list) != nil {
 		s.Fatalf("jeton fleet list: %+v", o)
 	}
 	return list
 }
 
 // wantFleet compares the list with lines such as "guard shop/orders connected".
-func (s terminal) wantFleet(want ...string) []client.Instance {
+func (s fleetUser) wantFleet(want ...string) []client.Instance {
 	s.Helper()
 	var got []string
 	instances := s.fleet().Instances
@@ -105,16 +77,16 @@ func (s terminal) wantFleet(want ...string) []client.Instance {
 }
 
 // attention returns the lines of the status that need attention.
-func (s terminal) attention() []string {
+func (s fleetUser) attention() []string {
 	s.Helper()
 	var status struct{ Attention []string }
-	if o := s.run("status", "-o", "json"); json.Unmarshal([]byte(o.Stdout), &status) != nil {
+	if o := s.Jeton("status", "-o", "json"); json.Unmarshal([]byte(o.Stdout), &status) != nil {
 		s.Fatalf("jeton status: %+v", o)
 	}
 	return status.Attention
 }
 
-func (s terminal) wantQuiet() {
+func (s fleetUser) wantQuiet() {
 	s.Helper()
 	if lines := s.attention(); len(lines) > 0 {
 		s.Fatalf("the status needs attention: %q", lines)
@@ -122,7 +94,7 @@ func (s terminal) wantQuiet() {
 }
 
 // wantOnlyUnasked is wantQuiet for a site whose services have neither a guard nor a call.
-func (s terminal) wantOnlyUnasked() {
+func (s fleetUser) wantOnlyUnasked() {
 	s.Helper()
 	if lines := s.attention(); len(lines) != 1 || !strings.Contains(lines[0], "no guard and no known call") {
 		s.Fatalf("the status needs attention: %q", lines)
@@ -130,7 +102,7 @@ func (s terminal) wantOnlyUnasked() {
 }
 
 // finding returns the line of the status that has all of these parts, or "".
-func (s terminal) finding(parts ...string) string {
+func (s fleetUser) finding(parts ...string) string {
 	s.Helper()
 	for _, line := range s.attention() {
 		if !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(line, part) }) {
@@ -141,7 +113,7 @@ func (s terminal) finding(parts ...string) string {
 }
 
 // remedy returns the arguments of the command with which a line of the status ends.
-func (s terminal) remedy(parts ...string) []string {
+func (s fleetUser) remedy(parts ...string) []string {
 	s.Helper()
 	line := s.finding(parts...)
 	at := strings.LastIndex(line, ": jeton ")
@@ -152,18 +124,18 @@ func (s terminal) remedy(parts ...string) []string {
 }
 
 // revoke returns what a revocation of a caller's token prints.
-func (s terminal) revoke() string {
+func (s fleetUser) revoke() string {
 	s.Helper()
-	s.jeton("token", "create", "shop/web", "laptop")
-	return s.jeton("token", "revoke", "shop/web", "laptop")
+	s.Must("token", "create", "shop/web", "laptop")
+	return s.Expect(0, "token", "revoke", "shop/web", "laptop")
 }
 
-func (s terminal) wantWarning(about string) {
+func (s fleetUser) wantWarning(about string) {
 	s.Helper()
-	s.wantIn(s.revoke(), "warning:", about)
+	testkit.WantIn(s.T, s.revoke(), "warning:", about)
 }
 
-func (s terminal) wantNoWarning() {
+func (s fleetUser) wantNoWarning() {
 	s.Helper()
 	if got := s.revoke(); strings.Contains(got, "warning") {
 		s.Fatalf("a revocation warns: %s", got)
@@ -171,7 +143,7 @@ func (s terminal) wantNoWarning() {
 }
 
 // replace writes a file in one step.
-func (s terminal) replace(path, text string) {
+func (s fleetUser) replace(path, text string) {
 	s.Helper()
 	testkit.WriteFile(s.T, path+".new", text)
 	if err := os.Rename(path+".new", path); err != nil {
@@ -181,7 +153,7 @@ func (s terminal) replace(path, text string) {
 
 // site is a cluster with TLS, the caller shop/web, and a user for each of the teams shop and billing.
 type site struct {
-	terminal
+	fleetUser
 	cluster  *nodetest.Cluster
 	caFile   string
 	upstream string
@@ -196,7 +168,7 @@ func tell(t *testing.T, nodes int, play func(*site)) {
 	testkit.Virtual(t, func(t *testing.T) {
 		settings := []string{story.TokenServiceOn, story.AuditOn, "xpack.security.http.ssl.enabled=true"}
 		s := &site{cluster: nodetest.StartWith(t, nodes, nodetest.Options{Settings: settings}), caFile: filepath.Join(t.TempDir(), "ca.crt")}
-		s.terminal = terminal{t, s.administrators, "elastic"}
+		s.fleetUser = fleetUser{Terminal: commandtest.Terminal{T: t, CurrentEnv: s.administrators}}.as("elastic")
 		s.upstream = testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/stream" {
 				_ = http.NewResponseController(w).Flush()
@@ -205,12 +177,12 @@ func tell(t *testing.T, nodes int, play func(*site)) {
 		})).URL
 		s.replace(s.caFile, string(s.cluster.CACert()))
 		s.replace(s.caFile+".password", nodetest.Password)
-		s.jeton("account", "create", "shop/web")
+		s.Must("account", "create", "shop/web")
 		s.cluster.Trust(s.cluster.CACert())
 		story.Must(t, s.cluster.Leader(), http.MethodPut, "/_security/role/monitor", `{"cluster":["monitor"]}`)
 		for _, team := range []string{"shop", "billing"} {
-			s.jeton("role", "create", team, "--manage", team+"/*")
-			s.jeton("user", "create", team, "--role", team, "--role", "monitor", "--new-password-file", s.caFile+".password")
+			s.Must("role", "create", team, "--manage", team+"/*")
+			s.Must("user", "create", team, "--role", team, "--role", "monitor", "--new-password-file", s.caFile+".password")
 		}
 		play(s)
 	})
@@ -231,15 +203,15 @@ func (s *site) administrators() []string {
 // service creates a service that admits shop/web, and its account.
 func (s *site) service(name string, flags ...string) {
 	s.Helper()
-	s.jeton("account", "create", name)
-	s.jeton(append([]string{"service", "create", name, "--rule", "web: accounts=shop/web", "--url", "http://" + testkit.FreeAddress(s.T)}, flags...)...)
+	s.Must("account", "create", name)
+	s.Must(append([]string{"service", "create", name, "--rule", "web: accounts=shop/web", "--url", "http://" + testkit.FreeAddress(s.T)}, flags...)...)
 }
 
 func (s *site) restartOneByOne() {
 	for _, n := range s.cluster.Nodes {
 		n.Stop()
 		n.RestartAtSameAddress()
-		s.jeton("health", "--wait-for-status", "green")
+		s.Must("health", "--wait-for-status", "green")
 	}
 }
 
@@ -263,7 +235,7 @@ func (s *site) start(account string, args ...string) *process {
 	s.Helper()
 	dir, on := s.TempDir(), testkit.Machine(s.T)
 	p := &process{caFile: filepath.Join(dir, "ca.crt"), tokenFile: filepath.Join(dir, "token"), link: &link{Network: on.Network}}
-	s.jeton("token", "create", account, fmt.Sprint("t", tokens.Add(1)), "--output-file", p.tokenFile)
+	s.Must("token", "create", account, fmt.Sprint("t", tokens.Add(1)), "--output-file", p.tokenFile)
 	s.replace(p.caFile, testkit.ReadFile(s.T, s.caFile))
 	on.Network = p.link
 	p.Server = commandtest.StartOn(s.T, on, s.nodes(p.caFile), append(args, "--token-file", p.tokenFile)...)

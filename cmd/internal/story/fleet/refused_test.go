@@ -18,12 +18,12 @@ func TestAGuardThatReturnsAndIsRefusedLeavesNoWarning(t *testing.T) {
 	partitions := map[string]time.Duration{"its node has the session": 2 * time.Second, "its node has dropped the session": absentAfter}
 	refusals := map[string]func(*site, *process){
 		"its token is revoked": func(s *site, g *process) {
-			s.jeton("token", "revoke", "--value-file", g.tokenFile)
+			s.Must("token", "revoke", "--value-file", g.tokenFile)
 		},
-		"its service is deleted": func(s *site, _ *process) { s.jeton("service", "delete", "shop/orders") },
+		"its service is deleted": func(s *site, _ *process) { s.Must("service", "delete", "shop/orders") },
 		"its account is deleted": func(s *site, _ *process) {
-			s.jeton("service", "delete", "shop/orders")
-			s.jeton("account", "delete", "shop/orders", "--force")
+			s.Must("service", "delete", "shop/orders")
+			s.Must("account", "delete", "shop/orders", "--force")
 		},
 	}
 	for session, partition := range partitions {
@@ -52,7 +52,7 @@ func TestAGuardThatIsStoppedBeforeItLearnsOfItsRevocationLeavesNoWarning(t *test
 		g := s.guard("shop/orders")
 		g.link.cut.Store(true)
 		time.Sleep(absentAfter)
-		s.jeton("token", "revoke", "--value-file", g.tokenFile)
+		s.Must("token", "revoke", "--value-file", g.tokenFile)
 		s.wantWarning("shop/orders")
 		g.link.cut.Store(false)
 		g.Stop()
@@ -65,7 +65,7 @@ func TestOnlyTheSecretOfASessionReleasesItWithoutACredential(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		s.service("shop/orders", "--outage", "1h")
 		s.service("shop/catalog", "--outage", "1h")
-		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/orders", "guard").Stdout))
+		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.Jeton("token", "create", "shop/orders", "guard").Stdout))
 		const lease = "/_jeton/service/shop/orders/_lease"
 		session, _ := n.Do(http.MethodPost, lease, `{"level":5,"floor":0}`, token).JSON(s.T)["session"].(string)
 		n.Do(http.MethodPost, lease, fmt.Sprintf(`{"session":%q,"floor":0}`, session), token)
@@ -99,7 +99,7 @@ func TestOnlyTheSecretOfASessionReleasesItWithoutACredential(t *testing.T) {
 func TestANodeThatIsShuttingDownRecordsTheReleaseOfASession(t *testing.T) {
 	tell(t, 3, func(s *site) {
 		s.service("shop/orders", "--outage", "1h")
-		n, token := s.cluster.Follower(), nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/orders", "guard").Stdout))
+		n, token := s.cluster.Follower(), nodetest.Bearer(strings.TrimSpace(s.Jeton("token", "create", "shop/orders", "guard").Stdout))
 		const lease = "/_jeton/service/shop/orders/_lease"
 		session, _ := n.Do(http.MethodPost, lease, `{"level":5,"floor":0}`, token).JSON(s.T)["session"].(string)
 		n.Do(http.MethodPost, lease, fmt.Sprintf(`{"session":%q,"floor":0}`, session), token)

@@ -47,8 +47,8 @@ func (f *farm) awaitNodesIn(file string) {
 func (f *farm) revokeAt(nodes ...*programtest.Process) {
 	f.Helper()
 	for _, n := range nodes {
-		f.jeton("token", "create", f.proxies[0].account, "laptop")
-		f.jeton("token", "revoke", f.proxies[0].account, "laptop", "--url", "https://"+n.HTTPAddress)
+		f.Must("token", "create", f.proxies[0].account, "laptop")
+		f.Must("token", "revoke", f.proxies[0].account, "laptop", "--url", "https://"+n.HTTPAddress)
 	}
 }
 
@@ -67,7 +67,7 @@ func TestAClusterAndItsMachinesRestartWhileTheResolverIsSilent(t *testing.T) {
 		f.silenceResolver()
 		f.revokeAt(f.nodes...)
 
-		f.jeton("node", "transfer-leadership", f.nodes[0].Name) // so that the leader dies
+		f.Must("node", "transfer-leadership", f.nodes[0].Name) // so that the leader dies
 		f.nodes[0].Kill()
 		f.named("node0 is unreachable", "DNS resolver")
 		f.revokeAt(f.nodes[1:]...)
@@ -80,7 +80,7 @@ func TestAClusterAndItsMachinesRestartWhileTheResolverIsSilent(t *testing.T) {
 		}
 		f.startNode(f.nodes[0])
 		f.awaitGreen()
-		f.jeton("token", "renew", "--identity", proxy.identity)
+		f.Must("token", "renew", "--identity", proxy.identity)
 		guard.Terminate()
 		proxy.Terminate()
 		f.launch(guard)

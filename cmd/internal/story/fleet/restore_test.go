@@ -17,7 +17,7 @@ import (
 func (s *site) backup() string {
 	s.Helper()
 	file := filepath.Join(s.TempDir(), "backup")
-	s.jeton("backup", "save", file)
+	s.Must("backup", "save", file)
 	return file
 }
 
@@ -54,7 +54,7 @@ func TestRevocationsWarnAfterEveryRestoreOfALostClustersBackup(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tell(t, 1, func(s *site) {
-				token := strings.TrimSpace(s.run("token", "create", "shop/web", "leaked").Stdout)
+				token := strings.TrimSpace(s.Jeton("token", "create", "shop/web", "leaked").Stdout)
 				backups := map[string]string{"early": s.backup()}
 				s.service("shop/orders", "--outage", "1h")
 				g := s.guard("shop/orders")
@@ -64,18 +64,18 @@ func TestRevocationsWarnAfterEveryRestoreOfALostClustersBackup(t *testing.T) {
 
 				for _, step := range steps {
 					if step == forget {
-						s.jeton("fleet", "forget", "previous-cluster")
+						s.Must("fleet", "forget", "previous-cluster")
 						continue
 					}
 					args := strings.Fields(step)
-					s.jeton(append([]string{"backup", "restore", backups[args[0]]}, args[1:]...)...)
+					s.Must(append([]string{"backup", "restore", backups[args[0]]}, args[1:]...)...)
 				}
-				revoked := s.jeton("token", "revoke", "shop/web", "leaked")
+				revoked := s.Expect(0, "token", "revoke", "shop/web", "leaked")
 				s.wantAdmitted(g, token)
-				s.wantIn(revoked, "warning:", "a previous cluster")
+				testkit.WantIn(s.T, revoked, "warning:", "a previous cluster")
 
-				s.jeton("fleet", "forget", "previous-cluster")
-				s.jeton("backup", "restore", s.backup())
+				s.Must("fleet", "forget", "previous-cluster")
+				s.Must("backup", "restore", s.backup())
 				s.wantNoWarning()
 			})
 		})

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -31,24 +32,24 @@ func TestASessionThatAGuardCannotReleaseCanBeForgottenAfterARestart(t *testing.T
 		for _, n := range s.cluster.Running() {
 			n.Drop()
 		}
-		s.jeton("node", "recover", "--confirm", "--config", filepath.Join(survivor.Dir, "config"), "-E", "path.data="+filepath.Join(survivor.Dir, "data"))
+		s.Must("node", "recover", "--confirm", "--config", filepath.Join(survivor.Dir, "config"), "-E", "path.data="+filepath.Join(survivor.Dir, "data"))
 		survivor.RestartAtSameAddress()
 		s.cluster.WaitReady()
 		time.Sleep(absentAfter)
-		s.jeton(s.remedy("the previous cluster")...)
+		s.Must(s.remedy("the previous cluster")...)
 		for s.finding("the removed node") != "" {
-			s.jeton(s.remedy("the removed node")...)
+			s.Must(s.remedy("the removed node")...)
 		}
 		s.wantWarning("shop/orders")
 		s.wantFleet("cluster forgotten", "node forgotten", "node forgotten", "guard shop/orders connected", "guard shop/orders lost")
 
 		forget := s.as("shop").remedy("an earlier session of the guard of shop/orders", "restart")
-		s.wantIn(s.jeton("fleet", "list"), "earlier session, lost, causes warnings")
+		testkit.WantIn(s.T, s.Expect(0, "fleet", "list"), "earlier session, lost, causes warnings")
 		s.as("billing").refuses("no instance that you manage", forget...)
 		s.as("shop").refuses("restart that guard first", forget...)
 		g.Stop()
 		g = s.guard("shop/orders")
-		s.wantIn(s.as("shop").jeton(forget...), "the guarantee now rests on this statement")
+		testkit.WantIn(s.T, s.as("shop").Expect(0, forget...), "the guarantee now rests on this statement")
 		s.wantNoWarning()
 		s.wantQuiet()
 
@@ -62,7 +63,7 @@ func TestASessionThatAGuardCannotReleaseCanBeForgottenAfterARestart(t *testing.T
 func TestASessionWhoseNodeCrashedBeforeItRespondedCanBeForgotten(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		s.service("shop/orders", "--outage", "1h")
-		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/orders", "guard").Stdout))
+		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.Jeton("token", "create", "shop/orders", "guard").Stdout))
 		send := func(fields string) nodetest.Answer {
 			return n.Do(http.MethodPost, "/_jeton/service/shop/orders/_lease", `{"instance":"secret","level":5,"floor":0`+fields+`}`, token)
 		}
@@ -82,7 +83,7 @@ func TestASessionWhoseNodeCrashedBeforeItRespondedCanBeForgotten(t *testing.T) {
 		s.wantWarning("shop/orders")
 
 		send(fmt.Sprintf(`,"session":%q,"end":true,"leaving":true,"forget":[%[1]q]`, session))
-		s.jeton(forget...)
+		s.Must(forget...)
 		s.wantNoWarning()
 	})
 }

@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/dnstest"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
@@ -30,7 +31,7 @@ var unattended = flag.Bool("fleet", false, "run the long stories with real proce
 // farm is nodes with names and TLS, and services that each have a guard and a caller's proxy. All are
 // processes.
 type farm struct {
-	terminal
+	fleetUser
 	dns             *dnstest.Server
 	silent          bool // the resolver is silent, so the administrator uses IP addresses
 	dir, caFile     string
@@ -56,7 +57,7 @@ func serviceName(i int) string { return fmt.Sprintf("team%d/api", i) }
 func newEmptyFarm(t *testing.T, dns *dnstest.Server, nodes int, settings ...string) *farm {
 	f := &farm{dns: dns, dir: t.TempDir(), settings: append(settings, "-E", "xpack.security.http.ssl.enabled=true")}
 	f.caFile = filepath.Join(f.dir, "ca.crt")
-	f.terminal = terminal{t, func() []string { return append(f.addresses(f.caFile), "JETON_PASSWORD="+programtest.Password) }, "elastic"}
+	f.fleetUser = fleetUser{Terminal: commandtest.Terminal{T: t, CurrentEnv: func() []string { return append(f.addresses(f.caFile), "JETON_PASSWORD="+programtest.Password) }}}.as("elastic")
 	for i := range nodes {
 		f.nodes = append(f.nodes, f.newNode(i))
 	}
@@ -97,12 +98,12 @@ func newFarm(t *testing.T, dns *dnstest.Server, copied, enrolled int) *farm {
 	f := newEmptyFarm(t, dns, 3, "-E", "xpack.security.authc.token.timeout=30s")
 	for i := range copied + enrolled { // every second service has an outage time
 		service, caller, address := serviceName(i), fmt.Sprintf("team%d/web", i), testkit.FreeAddress(t)
-		f.jeton("account", "create", service)
-		f.jeton("account", "create", caller)
-		f.jeton("service", "create", service, "--url", "http://"+address, "--rule", "web: accounts="+caller, "--outage", []string{"0", "1h"}[i%2])
+		f.Must("account", "create", service)
+		f.Must("account", "create", caller)
+		f.Must("service", "create", service, "--url", "http://"+address, "--rule", "web: accounts="+caller, "--outage", []string{"0", "1h"}[i%2])
 		guard := []string{"guard", service, "--listen", address, "--upstream", f.upstream}
 		if i%5 >= 2 { // three of five services use automatic TLS
-			f.jeton("service", "update", service, "--service-url", "https://"+address, "--tls", "auto")
+			f.Must("service", "update", service, "--service-url", "https://"+address, "--tls", "auto")
 			guard = append(guard, "--tls", "auto")
 		}
 		start := f.agent
@@ -145,10 +146,10 @@ func (f *farm) startNode(n *programtest.Process, flags ...string) {
 	n.Ready()
 }
 
-func (f *farm) joinToken() string { return strings.TrimSpace(f.run("node", "join-token").Stdout) }
+func (f *farm) joinToken() string { return strings.TrimSpace(f.Jeton("node", "join-token").Stdout) }
 
 func (f *farm) awaitGreen() {
-	f.jeton("health", "--wait-for-status", "green", "--wait-for-nodes", fmt.Sprint(len(f.nodes)))
+	f.Must("health", "--wait-for-status", "green", "--wait-for-nodes", fmt.Sprint(len(f.nodes)))
 }
 
 func (f *farm) newAgent(account, command string) *agent {
@@ -163,7 +164,7 @@ func (f *farm) enrolled(account, lifetime string, args ...string) *agent {
 	a.identity = filepath.Join(a.Dir, "identity")
 	a.args = append(args, "--identity", a.identity)
 	enroll := programtest.Command(f.T, "enroll", a.identity)
-	enroll.Stdin = strings.NewReader(f.run("token", "create", account, a.token, "--enroll", "--expires", lifetime).Stdout)
+	enroll.Stdin = strings.NewReader(f.Jeton("token", "create", account, a.token, "--enroll", "--expires", lifetime).Stdout)
 	if o := programtest.Finish(f.T, enroll); o.Code != 0 {
 		f.Fatalf("jeton enroll: %+v", o)
 	}
@@ -177,7 +178,7 @@ func (f *farm) agent(account, lifetime string, args ...string) *agent {
 	a := f.newAgent(account, args[0])
 	a.caFile, a.tokenFile = filepath.Join(a.Dir, "ca.crt"), filepath.Join(a.Dir, a.token)
 	a.args = append(args, "--token-file", a.tokenFile)
-	f.jeton("token", "create", account, a.token, "--renewable", "--expires", lifetime, "--output-file", a.tokenFile)
+	f.Must("token", "create", account, a.token, "--renewable", "--expires", lifetime, "--output-file", a.tokenFile)
 	f.replace(a.caFile, testkit.ReadFile(f.T, f.caFile))
 	f.launch(a)
 	return a
@@ -195,7 +196,7 @@ func (f *farm) launch(a *agent, environ ...string) {
 
 // distribute gives the administrator and all agents but one the cluster's certificates. Enrolled agents fetch them.
 func (f *farm) distribute(except *agent) {
-	certificates := f.run("node", "ca").Stdout
+	certificates := f.Jeton("node", "ca").Stdout
 	f.replace(f.caFile, certificates)
 	for _, a := range slices.Concat(f.guards, f.proxies) {
 		if a != except && a.identity == "" {
@@ -214,10 +215,10 @@ func (f *farm) await(what string, condition func() bool) {
 }
 
 func (f *farm) rotateCA() {
-	f.jeton("ca", "rotate", "--prepare")
+	f.Must("ca", "rotate", "--prepare")
 	f.refuses("lack the next CA", "ca", "rotate", "--if-ready")
 	f.distribute(nil)
-	f.await("everybody to be ready", func() bool { return f.run("ca", "rotate", "--if-ready").Code == 0 })
+	f.await("everybody to be ready", func() bool { return f.Jeton("ca", "rotate", "--if-ready").Code == 0 })
 	f.distribute(nil)
 }
 
@@ -308,11 +309,11 @@ func (f *farm) runUnattended() {
 	f.restartNodes()
 	lost := f.nodes[2]
 	lost.Kill()
-	f.jeton("node", "remove", lost.Name)
+	f.Must("node", "remove", lost.Name)
 	f.wipe(lost)
 	f.startNode(lost, "--join", f.joinToken())
 	f.awaitGreen()
-	f.jeton(f.remedy("the removed node " + lost.Name)...)
+	f.Must(f.remedy("the removed node " + lost.Name)...)
 	f.rotateCA()
 	stop()
 	for _, a := range slices.Concat(f.guards, f.proxies) {
@@ -369,7 +370,7 @@ func (f *farm) replaceAllNodes() {
 			}
 			f.silenceResolver()
 		}
-		f.jeton("node", "remove", old.Name)
+		f.Must("node", "remove", old.Name)
 		f.await(old.Name+" to exit", old.HasEnded)
 		f.dns.Remove(hostOf(old))
 		f.awaitGreen()
@@ -402,20 +403,20 @@ func (f *farm) breakInSixWays() {
 	f.signal(sleeper, syscall.SIGSTOP)
 	// A service's owner takes away the rule for a proxy.
 	admit := []string{"service", "create", serviceName(6), "--replace", "--url", f.guards[6].url, "--rule"}
-	f.jeton(append(admit, "web: accounts=team6/other")...)
+	f.Must(append(admit, "web: accounts=team6/other")...)
 	// A guard gets its renewable token in the environment, where nothing can replace it.
 	stuck := f.guards[4]
 	stuck.Terminate()
-	f.jeton("token", "rotate", stuck.account, filepath.Base(stuck.tokenFile), "--renewable", "--expires", "1h", "--grace", "0", "--output-file", stuck.tokenFile)
+	f.Must("token", "rotate", stuck.account, filepath.Base(stuck.tokenFile), "--renewable", "--expires", "1h", "--grace", "0", "--output-file", stuck.tokenFile)
 	withFile := stuck.args
 	stuck.args = withFile[:len(withFile)-2]
 	f.launch(stuck, "JETON_TOKEN="+strings.TrimSpace(testkit.ReadFile(f.T, stuck.tokenFile)))
 	// A proxy does not get the next CA.
-	f.jeton("ca", "rotate", "--prepare")
+	f.Must("ca", "rotate", "--prepare")
 	f.distribute(f.proxies[3])
 
 	f.named("lack the next CA", "the proxy of team3/web")
-	f.replace(f.proxies[3].caFile, f.run(f.remedy("lack the next CA")...).Stdout)
+	f.replace(f.proxies[3].caFile, f.Jeton(f.remedy("lack the next CA")...).Stdout)
 
 	f.named("the guard of team4/api", "cannot renew its token", "its log says what to do")
 	stuck.WaitLogged("give --token-file")
@@ -424,21 +425,21 @@ func (f *farm) breakInSixWays() {
 	f.launch(stuck)
 
 	f.named("the service team0/api has no guard")
-	f.jeton("token", "rotate", serviceName(0), filepath.Base(f.guards[0].tokenFile), "--output-file", f.guards[0].tokenFile) // it lives for a minute
+	f.Must("token", "rotate", serviceName(0), filepath.Base(f.guards[0].tokenFile), "--output-file", f.guards[0].tokenFile) // it lives for a minute
 	f.launch(f.guards[0])
 
 	f.named("revocations warn", "the guard of team1/api")
-	f.wantIn(f.jeton("token", "revoke", serviceName(1), filepath.Base(twin.tokenFile)), "warning")
-	f.jeton(f.remedy("revocations warn", "the guard of team1/api")...)
+	testkit.WantIn(f.T, f.Expect(0, "token", "revoke", serviceName(1), filepath.Base(twin.tokenFile)), "warning")
+	f.Must(f.remedy("revocations warn", "the guard of team1/api")...)
 
 	f.named("the proxy of team6/web", "cannot call team6/api")
-	f.wantIn(f.jeton(f.remedy("cannot call team6/api")...), "team6/other")
-	f.jeton(append(admit, "web: accounts=team6/web")...)
+	testkit.WantIn(f.T, f.Expect(0, f.remedy("cannot call team6/api")...), "team6/other")
+	f.Must(append(admit, "web: accounts=team6/web")...)
 
-	f.await("the sleeper's token to expire", func() bool { return strings.Contains(f.jeton("token", "list", sleeper.account), "expired") })
+	f.await("the sleeper's token to expire", func() bool { return strings.Contains(f.Expect(0, "token", "list", sleeper.account), "expired") })
 	f.signal(sleeper, syscall.SIGCONT)
 	f.named("the token team2/web/", "while it was in use")
-	f.jeton(append(f.remedy("the token team2/web/"), "--output-file", sleeper.tokenFile)...)
+	f.Must(append(f.remedy("the token team2/web/"), "--output-file", sleeper.tokenFile)...)
 }
 
 func (f *farm) signal(a *agent, signal syscall.Signal) {

@@ -53,7 +53,7 @@ var brokenEstates = []struct {
 			time.Sleep(lostAfter)
 			e.entrance.kill()
 			time.Sleep(absentAfter)
-			e.wantIn(e.finding("has no guard"), "even if you have started a new one")
+			testkit.WantIn(e.T, e.finding("has no guard"), "even if you have started a new one")
 		},
 		severity: finding.Critical, title: "shop/orders has no guard", state: finding.NoGuard,
 		advice: "start it", repair: func(e *estate) { e.startGuard(); e.forgetGuard() },
@@ -148,7 +148,7 @@ func TestEveryViewShowsTheSameFindingsAndTheirRemediesWork(t *testing.T) {
 				e.wantWell()
 				broken.damage(e)
 				f := e.wantFirst(broken.severity, broken.title, broken.state)
-				e.wantIn(f.Remedy, broken.advice, f.Command)
+				testkit.WantIn(e.T, f.Remedy, broken.advice, f.Command)
 				e.compareLimitedViews()
 				if f.Command != "" {
 					e.enter(strings.TrimPrefix(f.Command, "jeton "))
@@ -175,11 +175,11 @@ func TestAStandingRefusalFadesAndHidesNoNewRefusal(t *testing.T) {
 		e := newEstate(s)
 		e.enter("service update shop/orders --rule 'web: accounts=shop/web paths=/orders'")
 		e.call("/admin", 403)
-		e.wantIn(e.wantFirst(finding.Warning, noRule, finding.Refusing).Cause, "shop/web", "1 for this reason in the last 5 minutes", "GET /admin/…", "s ago")
+		testkit.WantIn(e.T, e.wantFirst(finding.Warning, noRule, finding.Refusing).Cause, "shop/web", "1 for this reason in the last 5 minutes", "GET /admin/…", "s ago")
 
 		time.Sleep(reason.RecentTime)
 		e.wantWell()
-		e.wantIn(e.jeton("status"), "note: service shop/orders refused calls of shop/web")
+		testkit.WantIn(e.T, e.Expect(0, "status"), "note: service shop/orders refused calls of shop/web")
 		if strings.Contains(e.page("services?show=refusing"), orders+" ") {
 			e.Error("the console still lists the service as refusing")
 		}
@@ -187,12 +187,12 @@ func TestAStandingRefusalFadesAndHidesNoNewRefusal(t *testing.T) {
 		for range 30 {
 			e.call("/invoices", 403)
 		}
-		e.wantIn(e.wantFirst(finding.Critical, noRule, finding.Refusing).Cause, "(30 for this reason", "GET /invoices")
+		testkit.WantIn(e.T, e.wantFirst(finding.Critical, noRule, finding.Refusing).Cause, "(30 for this reason", "GET /invoices")
 		e.call("/admin", 403)
-		e.wantIn(e.wantFirst(finding.Critical, noRule, finding.Refusing).Cause, "GET /admin/…, GET /invoices/…")
+		testkit.WantIn(e.T, e.wantFirst(finding.Critical, noRule, finding.Refusing).Cause, "GET /admin/…, GET /invoices/…")
 		e.enter("service update shop/orders --rule 'invoices: accounts=shop/web paths=/invoices'")
 		e.wantFirst(finding.Warning, noRule, finding.Refusing)
-		if other := e.as("billing").jeton("status", "-o", "json"); strings.Contains(other, "shop/") {
+		if other := e.as("billing").Expect(0, "status", "-o", "json"); strings.Contains(other, "shop/") {
 			e.Errorf("a different team sees:\n%s", other)
 		}
 
@@ -215,7 +215,7 @@ func TestManyRefusalsStayCriticalWhileANodeIsDown(t *testing.T) {
 		for range 30 {
 			e.call("/orders", 403)
 		}
-		e.wantIn(fmt.Sprint(e.compareViews().Findings.Of(finding.Critical)), "at least 30 for this reason")
+		testkit.WantIn(e.T, fmt.Sprint(e.compareViews().Findings.Of(finding.Critical)), "at least 30 for this reason")
 	})
 }
 
@@ -257,8 +257,8 @@ func TestARotatedImportedKeyNeedsNoSecondRotation(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		e, keys := newEstate(s), s.caFile+".csv"
 		e.replace(keys, "account,name,value\nshop/web,old,q7Zr2mXv9LpT4wKc8NbY3hJd6FsG1aEu\n")
-		e.jeton("token", "import", keys)
-		e.wantIn(fmt.Sprint(e.compareViews().Findings), "imported key")
+		e.Must("token", "import", keys)
+		testkit.WantIn(e.T, fmt.Sprint(e.compareViews().Findings), "imported key")
 		e.enter("token rotate shop/web/old --grace 30d")
 		if found := fmt.Sprint(e.compareViews().Findings); strings.Contains(found, "imported key") {
 			e.Error(found)
@@ -283,7 +283,7 @@ func newEstate(s *site) *estate {
 	s.service("billing/ledger")
 	s.guard("billing/ledger")
 	s.service(orders)
-	s.jeton("user", "create", "watcher", "--role", "monitor", "--new-password-file", s.caFile+".password")
+	s.Must("user", "create", "watcher", "--role", "monitor", "--new-password-file", s.caFile+".password")
 	e.startGuard()
 	e.enter("token create shop/web/app")
 	return e
@@ -291,7 +291,7 @@ func newEstate(s *site) *estate {
 
 func (e *estate) startGuard() { e.entrance = e.guard(orders) }
 
-func (e *estate) forgetGuard() { e.jeton(e.remedy("fleet forget")...) }
+func (e *estate) forgetGuard() { e.Must(e.remedy("fleet forget")...) }
 
 func (e *estate) putMapping(field string) {
 	story.Must(e.T, e.cluster.Leader(), http.MethodPut, "/_security/role_mapping/staff", `{"enabled":true,"roles":["shop"],"rules":{"field":`+field+`}}`)
@@ -306,7 +306,7 @@ func (e *estate) enter(line string) {
 	for i := range args {
 		args[i] = strings.Trim(args[i], "'")
 	}
-	e.token = cmp.Or(regexp.MustCompile(`[\w+/=-]{50,}`).FindString(e.jeton(args...)), e.token)
+	e.token = cmp.Or(regexp.MustCompile(`[\w+/=-]{50,}`).FindString(e.Expect(0, args...)), e.token)
 }
 
 func (e *estate) call(path string, want int) {
@@ -359,9 +359,9 @@ func (e *estate) wantFirst(severity finding.Severity, title string, state findin
 // compareLimitedViews compares the overviews of a team, and of a user who sees only the nodes.
 func (e *estate) compareLimitedViews() {
 	e.Helper()
-	defer func() { e.user = "elastic" }()
+	defer func() { e.fleetUser = e.as("elastic") }()
 	for user, hidden := range map[string]string{"shop": "other teams", "billing": "other teams", "watcher": "services"} {
-		e.user = user
+		e.fleetUser = e.as(user)
 		e.wantInOrder(fmt.Sprint(e.compareOverviews("the nodes of cluster").Findings.Of(finding.Notice)), "you may not see", hidden)
 	}
 }
@@ -369,13 +369,13 @@ func (e *estate) compareLimitedViews() {
 // compareOverviews returns the report of status -o json, after checking that status and the overview show it.
 func (e *estate) compareOverviews(wellHeadline string) (r finding.Report) {
 	e.Helper()
-	if err := json.Unmarshal([]byte(e.jeton("status", "-o", "json")), &r); err != nil {
+	if err := json.Unmarshal([]byte(e.Expect(0, "status", "-o", "json")), &r); err != nil {
 		e.Fatal(err)
 	}
 	if !slices.IsSortedFunc(r.Findings, func(a, b finding.Finding) int { return a.Severity.Compare(b.Severity) }) || len(e.attention()) != len(r.Findings.Urgent()) {
 		e.Fatalf("the findings are out of order, or differ from attention: %+v", r)
 	}
-	status := e.jeton("status")
+	status := e.Expect(0, "status")
 	if first, _, _ := strings.Cut(status, "\n"); strings.Contains(first, "green") && len(r.Findings.Of(finding.Critical)) > 0 {
 		e.wantInOrder(first, "critical", "green")
 	}
@@ -390,17 +390,17 @@ func (e *estate) compareViews() finding.Report {
 	time.Sleep(lostAfter) // guards report their calls every few seconds
 	r := e.compareOverviews("is well")
 	verdict, own := r.Services[orders], r.Findings.About(orders)
-	e.wantFindings(e.jeton("service", "show", orders), string(verdict.State), own)
+	e.wantFindings(e.Expect(0, "service", "show", orders), string(verdict.State), own)
 	e.wantFindings(e.page("service?service="+orders), orders+" "+verdict.State.Phrase(), own)
 
 	first, second := "billing/ledger", orders
 	state := fmt.Sprintf(`"state": %q`, verdict.State)
-	e.wantInOrder(e.jeton("service", "list", "-o", "json"), first, second, state)
-	e.wantIn(e.jeton("service", "show", orders, "-o", "json"), state)
+	e.wantInOrder(e.Expect(0, "service", "list", "-o", "json"), first, second, state)
+	testkit.WantIn(e.T, e.Expect(0, "service", "show", orders, "-o", "json"), state)
 	if verdict.Severity != "" {
 		first, second = second, first
 	}
-	e.wantInOrder(e.jeton("service", "list"), first, string(r.Services[first].State), second, string(r.Services[second].State))
+	e.wantInOrder(e.Expect(0, "service", "list"), first, string(r.Services[first].State), second, string(r.Services[second].State))
 	e.wantInOrder(e.page("services"), first+" "+r.Services[first].State.Phrase(), second+" "+r.Services[second].State.Phrase())
 	return r
 }

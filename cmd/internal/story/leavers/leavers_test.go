@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
 	"jeton/fsm"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
@@ -19,58 +20,58 @@ func TestTheSuggestedCommandsEndAnnsAccess(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.Start(t, 1)
 		n, asAnn := c.Nodes[0], story.As("ann", password)
-		admin, ann, bob := terminalOf(n, "elastic", c.Password), addUser(t, n, "ann", "superuser"), addUser(t, n, "bob", "superuser")
+		admin, ann, bob := commandtest.Admin(t, n.URL()), addUser(t, n, "ann", "superuser"), addUser(t, n, "bob", "superuser")
 		issuer := testissuer.Offline("https://ci.example", "ES256")
-		admin.run(t, "jeton settings set oauth.issuer=https://jeton.example")
+		admin.Succeeds("jeton settings set oauth.issuer=https://jeton.example")
 		story.Must(t, n, http.MethodPut, "/_jeton/issuer/ci", fmt.Sprintf(`{"url":"https://ci.example","jwks":%s}`, issuer.JWKS()))
-		admin.run(t, "jeton account create shop/web")
-		admin.run(t, "jeton account create bank/api")
+		admin.Succeeds("jeton account create shop/web")
+		admin.Succeeds("jeton account create bank/api")
 
-		bob.run(t, "jeton token create shop/web rotated")
-		ann.run(t, "jeton token create shop/web replaced")
+		bob.Succeeds("jeton token create shop/web rotated")
+		ann.Succeeds("jeton token create shop/web replaced")
 		addUser(t, n, "backdoor", "superuser", asAnn)
 		story.Must(t, n, http.MethodPut, "/_security/service/shop/web/credential/trust/laptop", `{"issuer":"ci","claims":{"sub":"ann"}}`, asAnn, story.RunningAs("bob"))
 		annKnows := map[string]nodetest.Option{
-			"a token that she created":         ann.secret(t, "jeton token create bank/api created"),
-			"a token that she rotated":         ann.secret(t, "jeton token rotate shop/web rotated"),
-			"an old value in its grace period": ann.secret(t, "jeton token create shop/web grace"),
+			"a token that she created":         secret(ann, "jeton token create bank/api created"),
+			"a token that she rotated":         secret(ann, "jeton token rotate shop/web rotated"),
+			"an old value in its grace period": secret(ann, "jeton token create shop/web grace"),
 			"a token that she created as Bob": nodetest.Bearer(story.BearerOf(t,
 				story.Must(t, n, http.MethodPost, "/_security/service/shop/web/credential/token/as-bob", "", asAnn, story.RunningAs("bob")))),
 			"a user's password": story.As("backdoor", password),
 			"a JWT":             nodetest.Bearer(issuer.Sign(issuer.GitHub("https://jeton.example").With("sub", "ann"))),
 		}
-		bobKnows := []nodetest.Option{bob.secret(t, "jeton token rotate shop/web grace"), bob.secret(t, "jeton token rotate shop/web replaced --grace 0")}
-		ann.run(t, "jeton node join-token")
-		bob.run(t, "jeton user create backdoor --replace --role superuser") // a change does not make the user Bob's
+		bobKnows := []nodetest.Option{secret(bob, "jeton token rotate shop/web grace"), secret(bob, "jeton token rotate shop/web replaced --grace 0")}
+		ann.Succeeds("jeton node join-token")
+		bob.Succeeds("jeton user create backdoor --replace --role superuser") // a change does not make the user Bob's
 
-		wantIn(t, admin.run(t, "jeton token list shop/web").stdout, "GIVEN TO", "bob (previous secret: ann)", "ann (previous secret: bob)")
-		wantIn(t, admin.run(t, "jeton token list -o csv").stdout, "imported_key_last_used,created_by,given_to,previous_secret_given_to\n", ",bob,ann,bob\n")
-		wantNotIn(t, admin.run(t, "jeton token list --created-by bob").stdout, "as-bob", "created")
-		wantNotIn(t, admin.run(t, "jeton token list shop/web --created-by ann").stdout, "bank/api", "replaced")
-		wantIn(t, admin.exits(t, 1, "jeton token list --created-by anne -o json").stderr, "did you mean ann?")
+		testkit.WantIn(t, admin.Succeeds("jeton token list shop/web").Stdout, "GIVEN TO", "bob (previous secret: ann)", "ann (previous secret: bob)")
+		testkit.WantIn(t, admin.Succeeds("jeton token list -o csv").Stdout, "imported_key_last_used,created_by,given_to,previous_secret_given_to\n", ",bob,ann,bob\n")
+		wantNotIn(t, admin.Succeeds("jeton token list --created-by bob").Stdout, "as-bob", "created")
+		wantNotIn(t, admin.Succeeds("jeton token list shop/web --created-by ann").Stdout, "bank/api", "replaced")
+		testkit.WantIn(t, admin.Exits(1, "jeton token list --created-by anne -o json").Stderr, "did you mean ann?")
 
-		disabled := admin.run(t, "jeton user disable ann")
-		if disabled.stdout != "ann was disabled\n" {
-			t.Errorf("scripts read %q", disabled.stdout)
+		disabled := admin.Succeeds("jeton user disable ann")
+		if disabled.Stdout != "ann was disabled\n" {
+			t.Errorf("scripts read %q", disabled.Stdout)
 		}
-		wantIn(t, disabled.stderr, "only its previous secret", "join token", "This list cannot know", "jeton audit")
-		wantIn(t, disabled.stderr, "any rotation ends it at once", "--output-file FILE")
-		wantNotIn(t, disabled.stderr, "shop/web/replaced", "incomplete")
-		if deleted := admin.run(t, "jeton user delete ann -o json"); deleted.stderr != disabled.stderr {
-			t.Errorf("after the deletion:\n%s\nafter the disabling:\n%s", deleted.stderr, disabled.stderr)
+		testkit.WantIn(t, disabled.Stderr, "only its previous secret", "join token", "This list cannot know", "jeton audit")
+		testkit.WantIn(t, disabled.Stderr, "any rotation ends it at once", "--output-file FILE")
+		wantNotIn(t, disabled.Stderr, "shop/web/replaced", "incomplete")
+		if deleted := admin.Succeeds("jeton user delete ann -o json"); deleted.Stderr != disabled.Stderr {
+			t.Errorf("after the deletion:\n%s\nafter the disabling:\n%s", deleted.Stderr, disabled.Stderr)
 		}
 
 		testkit.Case(t, "a team sees only its own accounts, and is told so", func(t *testing.T) {
-			admin.run(t, "jeton role create shop --manage shop/*")
-			left := addUser(t, n, "carol", "shop").run(t, "jeton user left-behind ann")
-			wantIn(t, left.stdout, "shop/web/rotated", "trust shop/web/laptop")
-			wantNotIn(t, left.stdout, "bank/api", "backdoor", "join token")
-			wantIn(t, left.stderr, "only the accounts that are delegated to you", "you may not list users")
+			admin.Succeeds("jeton role create shop --manage shop/*")
+			left := addUser(t, n, "carol", "shop").Succeeds("jeton user left-behind ann")
+			testkit.WantIn(t, left.Stdout, "shop/web/rotated", "trust shop/web/laptop")
+			wantNotIn(t, left.Stdout, "bank/api", "backdoor", "join token")
+			testkit.WantIn(t, left.Stderr, "only the accounts that are delegated to you", "you may not list users")
 		})
 		testkit.Case(t, "a backup has the list", func(t *testing.T) {
 			other := nodetest.Start(t, 1).Nodes[0]
 			story.Must(t, other, http.MethodPost, "/_jeton/backup/_restore", story.SavedBackup(t, n), nodetest.Header("Content-Type", "application/octet-stream"))
-			wantIn(t, terminalOf(other, "bob", password).run(t, "jeton user left-behind ann").stdout, "as-bob", "rotated", "grace", "laptop", "backdoor")
+			testkit.WantIn(t, commandtest.Admin(t, other.URL()).As("bob", password).Succeeds("jeton user left-behind ann").Stdout, "as-bob", "rotated", "grace", "laptop", "backdoor")
 		})
 
 		wantAll := func(status int) {
@@ -80,18 +81,18 @@ func TestTheSuggestedCommandsEndAnnsAccess(t *testing.T) {
 			}
 		}
 		wantAll(http.StatusOK)
-		admin.stdin = "a-password-that-ann-lacks\n"
-		for line := range strings.Lines(admin.run(t, "jeton user left-behind ann").stdout) {
+		admin.Stdin = "a-password-that-ann-lacks\n"
+		for line := range strings.Lines(admin.Succeeds("jeton user left-behind ann").Stdout) {
 			if strings.HasPrefix(line, "    jeton ") {
-				admin.run(t, line)
+				admin.Succeeds(line)
 			}
 		}
 		wantAll(http.StatusUnauthorized)
 		for _, credential := range bobKnows {
 			story.Must(t, n, http.MethodGet, "/_security/_authenticate", "", credential)
 		}
-		wantNotIn(t, admin.run(t, "jeton user left-behind ann").stdout, "service token", "trust shop")
-		wantIn(t, admin.run(t, "jeton user left-behind carol").stdout, "found no credential", "This list cannot know")
+		wantNotIn(t, admin.Succeeds("jeton user left-behind ann").Stdout, "service token", "trust shop")
+		testkit.WantIn(t, admin.Succeeds("jeton user left-behind carol").Stdout, "found no credential", "This list cannot know")
 	})
 }
 
@@ -101,10 +102,10 @@ func TestTheListSaysWhatWasNotRecordedBeforeAnUpgrade(t *testing.T) {
 		level := fsm.PeopleLevel - 1
 		c := nodetest.StartWith(t, 1, nodetest.Options{Tune: func(_ string, o *node.Options) { o.Level = level }})
 		n := c.Nodes[0]
-		admin, ann := terminalOf(n, "elastic", c.Password), addUser(t, n, "ann", "superuser")
-		admin.run(t, "jeton account create shop/web")
-		admin.run(t, "jeton token create shop/web old")
-		ann.run(t, "jeton token rotate shop/web old --grace 0")
+		admin, ann := commandtest.Admin(t, n.URL()), addUser(t, n, "ann", "superuser")
+		admin.Succeeds("jeton account create shop/web")
+		admin.Succeeds("jeton token create shop/web old")
+		ann.Succeeds("jeton token rotate shop/web old --grace 0")
 
 		level = fsm.PeopleLevel
 		n.Stop()
@@ -115,13 +116,13 @@ func TestTheListSaysWhatWasNotRecordedBeforeAnUpgrade(t *testing.T) {
 			}
 			return nil
 		})
-		wantIn(t, admin.run(t, "jeton token list").stdout, "elastic?")
-		wantIn(t, admin.run(t, "jeton user disable ann").stderr, "who rotates a token", "who creates a user")
+		testkit.WantIn(t, admin.Succeeds("jeton token list").Stdout, "elastic?")
+		testkit.WantIn(t, admin.Succeeds("jeton user disable ann").Stderr, "who rotates a token", "who creates a user")
 
-		admin.run(t, "jeton token rotate shop/web old")
-		wantIn(t, admin.run(t, "jeton token list --created-by ann").stderr, "who rotates a token") // she knows the old value
-		admin.run(t, "jeton token rotate shop/web old")
-		wantNotIn(t, admin.run(t, "jeton token list --created-by ann").stderr, "who rotates a token")
+		admin.Succeeds("jeton token rotate shop/web old")
+		testkit.WantIn(t, admin.Succeeds("jeton token list --created-by ann").Stderr, "who rotates a token") // she knows the old value
+		admin.Succeeds("jeton token rotate shop/web old")
+		wantNotIn(t, admin.Succeeds("jeton token list --created-by ann").Stderr, "who rotates a token")
 	})
 }
 
@@ -137,10 +138,10 @@ func TestDisablingSucceedsAtANodeThatCannotList(t *testing.T) {
 			}
 			_, _ = fmt.Fprint(w, "{}")
 		}))
-		admin := terminal{environ: []string{"JETON_URL=" + old.URL, "JETON_USER=elastic", "JETON_PASSWORD=" + password}}
-		disabled := admin.run(t, "jeton user disable ann")
-		wantIn(t, disabled.stdout, "ann was disabled")
-		wantIn(t, disabled.stderr, "upgrade the nodes", "jeton user left-behind local:ann")
-		wantIn(t, admin.exits(t, 1, "jeton user left-behind ann").stderr, "upgrade the nodes")
+		admin := commandtest.Admin(t, old.URL).As("elastic", password)
+		disabled := admin.Succeeds("jeton user disable ann")
+		testkit.WantIn(t, disabled.Stdout, "ann was disabled")
+		testkit.WantIn(t, disabled.Stderr, "upgrade the nodes", "jeton user left-behind local:ann")
+		testkit.WantIn(t, admin.Exits(1, "jeton user left-behind ann").Stderr, "upgrade the nodes")
 	})
 }

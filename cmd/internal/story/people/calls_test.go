@@ -22,39 +22,39 @@ func inShop(t *testing.T, nodes int, play func(*shop), settings ...string) {
 func TestAPersonCallsAServiceUnderTheirOwnName(t *testing.T) {
 	inShop(t, 1, func(s *shop) {
 		ann := s.laptop()
-		has(s.T, ann.run(1, "login", "--service", orders, "--url", s.cluster.Nodes[0].URL()), "you are not signed in", "run: jeton login --url")
+		testkit.WantIn(s.T, ann.Expect(1, "login", "--service", orders, "--url", s.cluster.Nodes[0].URL()), "you are not signed in", "run: jeton login --url")
 		ann.signIn("ann", "oncall", "staff")
 		token := ann.token()
 		seen := s.get(s.guard, "/orders/7", http.StatusOK, token)
-		has(s.T, seen, "Remote-User: oidc:ann@example.com#", "Remote-Groups: employee,shop-oncall")
+		testkit.WantIn(s.T, seen, "Remote-User: oidc:ann@example.com#", "Remote-Groups: employee,shop-oncall")
 		if strings.Contains(seen, "Authorization") {
 			s.Errorf("the service gets the token: %s", seen)
 		}
 		s.get(s.guard, "/admin", http.StatusForbidden, token)
 
-		callers := s.admin.run(0, "service", "callers", orders)
+		callers := s.admin.Expect(0, "service", "callers", orders)
 		if !story.LineWith(callers, "oidc:ann@example.com#", "allowed", "oncall") || !story.LineWith(callers, "oidc:ann@example.com#", "refused", "/admin", "no_rule") {
 			s.Errorf("the callers are:\n%s", callers)
 		}
 		story.InAudit(s.cluster, s.T, s.cluster.Nodes[0], "access_granted", `"user.name":"oidc:ann@example.com#`, `"shop/orders"`, `"oncall"`)
-		has(s.T, s.admin.run(0, "audit", "--service", orders), "ann@example.com")
-		has(s.T, story.Must(s.T, s.cluster.Nodes[0], http.MethodGet, "/_jeton/guards", "").Body, `"has_lease":true`, `"cached_credentials":0`)
+		testkit.WantIn(s.T, s.admin.Expect(0, "audit", "--service", orders), "ann@example.com")
+		testkit.WantIn(s.T, story.Must(s.T, s.cluster.Nodes[0], http.MethodGet, "/_jeton/guards", "").Body, `"has_lease":true`, `"cached_credentials":0`)
 	})
 }
 
 func TestOnlyARuleWithPeopleAdmitsAPersonAndNobodyElse(t *testing.T) {
 	inShop(t, 1, func(s *shop) {
 		n := s.cluster.Nodes[0]
-		s.admin.run(0, "service", "create", "shop/stock", "--rule", "all: accounts=*/*", "--rule", "role: roles=shop-oncall")
-		s.admin.run(0, "service", "create", "shop/admin", "--rule", "oncall: people=shop-oncall")
+		s.admin.Must("service", "create", "shop/stock", "--rule", "all: accounts=*/*", "--rule", "role: roles=shop-oncall")
+		s.admin.Must("service", "create", "shop/admin", "--rule", "oncall: people=shop-oncall")
 		ann, bob := s.laptop(), s.laptop()
 		ann.signIn("ann", "oncall")
 		bob.signIn("bob", "staff")
 		session := nodetest.Bearer(s.provider.Token(s.T, n, testissuer.Claims{"sub": "cy", "groups": "oncall"}))
 		story.Must(s.T, n, http.MethodPut, "/_security/user/kim", `{"password":"a-long-password","roles":["shop-oncall"]}`)
 		kim := nodetest.Bearer(story.PairOf(s.T, n.Do(http.MethodPost, story.OAuth, story.PasswordGrant("kim", "a-long-password"))).Access)
-		tokenFor := func(l terminal, service string) nodetest.Option {
-			return nodetest.Bearer(l.value("login", "--service", service))
+		tokenFor := func(l employee, service string) nodetest.Option {
+			return nodetest.Bearer(l.Value("login", "--service", service))
 		}
 
 		story.Must(s.T, n, http.MethodGet, "/_jeton/check/shop/admin/", "", tokenFor(ann, "shop/admin"))
@@ -73,18 +73,18 @@ func TestOnlyARuleWithPeopleAdmitsAPersonAndNobodyElse(t *testing.T) {
 			story.WantStatus(s.T, http.StatusForbidden, n.Do(http.MethodGet, try.path, "", try.with), what)
 		}
 		story.WantStatus(s.T, http.StatusUnauthorized, n.Do(http.MethodGet, story.WhoAmI, "", ann.token()), "the token at Jeton's API")
-		if callers := s.admin.run(0, "service", "callers", "shop/admin"); strings.Count(callers, "oidc:") != 2 {
+		if callers := s.admin.Expect(0, "service", "callers", "shop/admin"); strings.Count(callers, "oidc:") != 2 {
 			s.Errorf("a service must learn only of the people who have asked for a token for it:\n%s", callers)
 		}
 
 		exchange := func(with nodetest.Option, form string) string {
 			return n.Do(http.MethodPost, "/oauth2/token", "grant_type=client_credentials"+form, with, nodetest.Header("Content-Type", "application/x-www-form-urlencoded")).Body
 		}
-		has(s.T, exchange(session, ""), "invalid_client")
-		has(s.T, exchange(session, "&service=orders"), "invalid_target")
-		has(s.T, exchange(session, "&service=shop/admin&scope=shop-oncall"), "leave out scope")
-		has(s.T, exchange(ann.token(), "&service=shop/admin"), "invalid_client")
-		has(s.T, exchange(kim, "&service=shop/admin"), "invalid_client")
+		testkit.WantIn(s.T, exchange(session, ""), "invalid_client")
+		testkit.WantIn(s.T, exchange(session, "&service=orders"), "invalid_target")
+		testkit.WantIn(s.T, exchange(session, "&service=shop/admin&scope=shop-oncall"), "leave out scope")
+		testkit.WantIn(s.T, exchange(ann.token(), "&service=shop/admin"), "invalid_client")
+		testkit.WantIn(s.T, exchange(kim, "&service=shop/admin"), "invalid_client")
 	})
 }
 
@@ -102,14 +102,14 @@ func TestAStreamOutlastsItsTokenButNotItsSession(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		stream.IsAborted(s.T)
 		s.get(s.guard, "/orders", http.StatusUnauthorized, last)
-		has(s.T, ann.run(1, "login", "--service", orders), "has ended", "run: jeton login")
+		testkit.WantIn(s.T, ann.Expect(1, "login", "--service", orders), "has ended", "run: jeton login")
 	}, "login.lifetime=3m", "xpack.security.authc.token.timeout=30s")
 }
 
 func TestAnOutageTimeAdmitsAccountsButNoPerson(t *testing.T) {
 	inShop(t, 3, func(s *shop) {
 		testkit.Long(s.T)
-		s.admin.run(0, "service", "update", orders, "--outage", "1h")
+		s.admin.Must("service", "update", orders, "--outage", "1h")
 		ann, web := s.laptop(), nodetest.Bearer(s.web)
 		ann.signIn("ann", "oncall")
 		token := ann.token()
@@ -137,7 +137,7 @@ func TestAnOutageTimeAdmitsAccountsButNoPerson(t *testing.T) {
 func TestTheLossOfANodeClosesNoStreamAndDisablingWarnsAboutNothing(t *testing.T) {
 	inShop(t, 3, func(s *shop) {
 		testkit.Long(s.T)
-		s.admin.run(0, "service", "update", orders, "--outage", "1h")
+		s.admin.Must("service", "update", orders, "--outage", "1h")
 		ann := s.laptop()
 		ann.signIn("ann", "oncall")
 		token := ann.token()
@@ -146,7 +146,7 @@ func TestTheLossOfANodeClosesNoStreamAndDisablingWarnsAboutNothing(t *testing.T)
 		s.cluster.Leader().Drop()
 		stream.StaysOpen(s.T, 15*time.Second)
 
-		if out := s.admin.run(0, "user", "disable", "ann@example.com"); strings.Contains(out, "may admit") {
+		if out := s.admin.Expect(0, "user", "disable", "ann@example.com"); strings.Contains(out, "may admit") {
 			s.Errorf("no outage time admits a person, but: %s", out)
 		}
 		s.get(s.guard, "/orders", http.StatusUnauthorized, token)
@@ -158,7 +158,7 @@ func TestTheLossOfANodeClosesNoStreamAndDisablingWarnsAboutNothing(t *testing.T)
 		case <-time.After(guardtest.SeveralRechecks):
 			s.Error("the stream is open a second after the revocation")
 		}
-		if callers := s.admin.run(0, "service", "callers", orders); !story.LineWith(callers, "oidc:ann@example.com#", "account_disabled") {
+		if callers := s.admin.Expect(0, "service", "callers", orders); !story.LineWith(callers, "oidc:ann@example.com#", "account_disabled") {
 			s.Errorf("the callers are:\n%s", callers)
 		}
 	})
@@ -173,29 +173,29 @@ func TestTheOwnerOfAServiceSeesWhatARuleForPeopleDoes(t *testing.T) {
 		s.get(s.guard, "/orders", http.StatusForbidden, bob.token())
 		s.get(s.guard, "/orders", http.StatusOK, nodetest.Bearer(s.web))
 
-		if shown := s.admin.run(0, "service", "show", orders); !story.LineWith(shown, "oncall", "(none)", "GET", "shop-oncall") {
+		if shown := s.admin.Expect(0, "service", "show", orders); !story.LineWith(shown, "oncall", "(none)", "GET", "shop-oncall") {
 			s.Errorf("the service is shown as:\n%s", shown)
 		}
-		has(s.T, s.admin.run(0, "service", "explain", orders, "--people", "shop-oncall", "--path", "/orders"), "The rule [oncall] admits")
-		has(s.T, s.admin.run(1, "service", "explain", orders, "--people", "employee"), "admits only people with one of the roles [shop-oncall]")
-		has(s.T, s.admin.run(1, "service", "explain", orders, "--people", "employee", "--account", "shop/web"), "leave out [account]")
+		testkit.WantIn(s.T, s.admin.Expect(0, "service", "explain", orders, "--people", "shop-oncall", "--path", "/orders"), "The rule [oncall] admits")
+		testkit.WantIn(s.T, s.admin.Expect(1, "service", "explain", orders, "--people", "employee"), "admits only people with one of the roles [shop-oncall]")
+		testkit.WantIn(s.T, s.admin.Expect(1, "service", "explain", orders, "--people", "employee", "--account", "shop/web"), "leave out [account]")
 
 		file := filepath.Join(s.TempDir(), "orders.yml")
 		for _, command := range [][]string{{"export"}, {"service", "suggest", orders}} {
-			testkit.WriteFile(s.T, file, s.admin.value(command...))
-			has(s.T, testkit.ReadFile(s.T, file), "people: [shop-oncall]")
-			s.admin.run(0, "apply", "-f", file, "--check")
+			testkit.WriteFile(s.T, file, s.admin.Value(command...))
+			testkit.WantIn(s.T, testkit.ReadFile(s.T, file), "people: [shop-oncall]")
+			s.admin.Must("apply", "-f", file, "--check")
 		}
-		has(s.T, testkit.ReadFile(s.T, file), "get no new rule: oidc:bob@example.com#")
+		testkit.WantIn(s.T, testkit.ReadFile(s.T, file), "get no new rule: oidc:bob@example.com#")
 
 		plan := func(wantCode int, rule string) string {
 			testkit.WriteFile(s.T, file, "services: {shop/orders: {url: '"+s.guard.URL+"', allow: {web: {accounts: [shop/web]}, oncall: "+rule+"}}}")
-			return s.admin.run(wantCode, "apply", "-f", file, "--dry-run")
+			return s.admin.Expect(wantCode, "apply", "-f", file, "--dry-run")
 		}
-		has(s.T, plan(0, "{roles: [shop-oncall]}"), "now admits service accounts instead of people", "oidc:ann@example.com#", "would be refused")
-		has(s.T, plan(0, "{people: [ann@example.com]}"), "lists roles, not names", "may be refused")
-		has(s.T, plan(1, "{people: [shop-oncall], accounts: [shop/web]}"), "give the accounts a separate rule")
-		has(s.T, plan(1, "{people: []}"), "[people] is empty")
+		testkit.WantIn(s.T, plan(0, "{roles: [shop-oncall]}"), "now admits service accounts instead of people", "oidc:ann@example.com#", "would be refused")
+		testkit.WantIn(s.T, plan(0, "{people: [ann@example.com]}"), "lists roles, not names", "may be refused")
+		testkit.WantIn(s.T, plan(1, "{people: [shop-oncall], accounts: [shop/web]}"), "give the accounts a separate rule")
+		testkit.WantIn(s.T, plan(1, "{people: []}"), "[people] is empty")
 		if out := plan(0, "{people: [shop-oncall, employee]}"); strings.Contains(out, "be refused") {
 			s.Errorf("a further role cuts off nobody, but: %s", out)
 		}
@@ -204,7 +204,7 @@ func TestTheOwnerOfAServiceSeesWhatARuleForPeopleDoes(t *testing.T) {
 
 func TestAServiceThatAdmitsEverybodyGetsNeitherASessionNorAToken(t *testing.T) {
 	inShop(t, 1, func(s *shop) {
-		s.admin.run(0, "service", "update", orders, "--mode", "observe", "--forward-keys")
+		s.admin.Must("service", "update", orders, "--mode", "observe", "--forward-keys")
 		ann, bob := s.laptop(), s.laptop()
 		ann.signIn("ann", "oncall")
 		bob.signIn("bob", "staff")
@@ -212,8 +212,8 @@ func TestAServiceThatAdmitsEverybodyGetsNeitherASessionNorAToken(t *testing.T) {
 			value string
 			named bool
 		}{
-			{ann.value("login", "--service", orders), true},
-			{bob.value("login", "--service", orders), false},
+			{ann.Value("login", "--service", orders), true},
+			{bob.Value("login", "--service", orders), false},
 			{s.provider.Token(s.T, s.cluster.Nodes[0], testissuer.Claims{"sub": "cy", "groups": "oncall"}), false},
 		} {
 			seen := s.get(s.guard, "/orders", http.StatusOK, nodetest.Bearer(caller.value))

@@ -50,23 +50,23 @@ func TestADeletedPersonCanBeDisabled(t *testing.T) {
 		admin, _ := c.login(t, "admin", "admin@example.com")
 		_, principal := c.login(t, "ann", "ann@example.com")
 		for _, name := range []string{"ann@example.com", principal} {
-			c.jeton(t, 0, admin, "user", "delete", name)
-			has(t, c.jeton(t, 0, admin, "user", "disable", name), "ann@example.com was disabled")
-			has(t, refusal(t, c.provider, c.node, member("ann", "other@example.com")), "is disabled")
-			c.jeton(t, 0, admin, "user", "enable", name)
+			c.as(t, admin).Must("user", "delete", name)
+			testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "disable", name), "ann@example.com was disabled")
+			testkit.WantIn(t, refusal(t, c.provider, c.node, member("ann", "other@example.com")), "is disabled")
+			c.as(t, admin).Must("user", "enable", name)
 			c.login(t, "ann", "ann@example.com")
 		}
 
-		c.jeton(t, 0, admin, "user", "delete", principal)
-		has(t, refusal(t, c.provider, c.node, testissuer.Claims{"sub": "ann"}), "role mapping")
+		c.as(t, admin).Must("user", "delete", principal)
+		testkit.WantIn(t, refusal(t, c.provider, c.node, testissuer.Claims{"sub": "ann"}), "role mapping")
 		open := c.browse(t)
-		has(t, open("people?q=ann@example.com"), principal, ">deleted<")
-		has(t, open("person?user="+url.QueryEscape(principal)), ">Disable<", "can sign in again")
+		testkit.WantIn(t, open("people?q=ann@example.com"), principal, ">deleted<")
+		testkit.WantIn(t, open("person?user="+url.QueryEscape(principal)), ">Disable<", "can sign in again")
 
 		_, successor := c.login(t, "successor", "ann@example.com")
-		has(t, c.jeton(t, 1, admin, "user", "disable", "ann@example.com"), "is ambiguous", principal, successor)
-		c.jeton(t, 0, admin, "user", "disable", principal)
-		has(t, c.jeton(t, 0, admin, "user", "show", "ann@example.com"), successor)
+		testkit.WantIn(t, c.as(t, admin).Expect(1, "user", "disable", "ann@example.com"), "is ambiguous", principal, successor)
+		c.as(t, admin).Must("user", "disable", principal)
+		testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "show", "ann@example.com"), successor)
 	})
 }
 
@@ -81,22 +81,22 @@ func TestAnEarlierNameFindsThePerson(t *testing.T) {
 			c.claim(t, "ann", "claimed"+strconv.Itoa(i)+"@example.com")
 		}
 		ann, principal := c.login(t, "ann", "lee@example.com")
-		has(t, c.jeton(t, 0, admin, "user", "show", "ann@example.com"), principal, "earlier names")
-		has(t, c.jeton(t, 0, admin, "user", "disable", "Ann@example.com"), "lee@example.com was disabled", "is an earlier name of")
-		c.jeton(t, 1, ann, "whoami")
-		c.jeton(t, 0, admin, "user", "enable", principal)
+		testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "show", "ann@example.com"), principal, "earlier names")
+		testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "disable", "Ann@example.com"), "lee@example.com was disabled", "is an earlier name of")
+		c.as(t, ann).Expect(1, "whoami")
+		c.as(t, admin).Must("user", "enable", principal)
 
 		mallory := c.claim(t, "mallory", "ann@example.com")
-		has(t, c.jeton(t, 1, admin, "user", "disable", "ann@example.com"), "is ambiguous", principal, "had that name earlier", "has not verified")
+		testkit.WantIn(t, c.as(t, admin).Expect(1, "user", "disable", "ann@example.com"), "is ambiguous", principal, "had that name earlier", "has not verified")
 		open := c.browse(t)
-		has(t, open("people?q=ann@ex"), principal, ">unverified<", "1–2 of 2")
-		has(t, open("person?user=ann@example.com"), "is ambiguous", principal)
+		testkit.WantIn(t, open("people?q=ann@ex"), principal, ">unverified<", "1–2 of 2")
+		testkit.WantIn(t, open("person?user=ann@example.com"), "is ambiguous", principal)
 
 		// Unlike a verified successor, Mallory does not replace somebody who was deleted and disabled.
-		c.jeton(t, 0, admin, "user", "disable", principal)
-		c.jeton(t, 0, admin, "user", "delete", principal)
-		has(t, c.jeton(t, 1, admin, "user", "enable", "ann@example.com"), "is ambiguous")
-		c.jeton(t, 0, mallory, "whoami")
+		c.as(t, admin).Must("user", "disable", principal)
+		c.as(t, admin).Must("user", "delete", principal)
+		testkit.WantIn(t, c.as(t, admin).Expect(1, "user", "enable", "ann@example.com"), "is ambiguous")
+		c.as(t, mallory).Must("whoami")
 	})
 }
 
@@ -105,13 +105,13 @@ func TestAnUnverifiedNameSelectsAPersonOnlyIfTheProviderVerifiesNone(t *testing.
 		c := newCompany(t)
 		admin := c.claim(t, "admin", "admin@example.com")
 		c.claim(t, "bob", "bob@example.com")
-		has(t, c.jeton(t, 0, admin, "user", "disable", "bob@example.com"), "bob@example.com was disabled", "has not verified")
+		testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "disable", "bob@example.com"), "bob@example.com was disabled", "has not verified")
 
 		c.login(t, "zoe", "zoe@example.com")
 		mallory := c.claim(t, "mallory", "ann@example.com")
-		has(t, c.jeton(t, 1, admin, "user", "disable", "ann@example.com"), "has not verified", "nothing was changed", "oidc:ann@example.com#")
-		has(t, c.browse(t)("person?user=ann@example.com"), "has not verified", "oidc:ann@example.com#")
-		c.jeton(t, 0, mallory, "whoami")
+		testkit.WantIn(t, c.as(t, admin).Expect(1, "user", "disable", "ann@example.com"), "has not verified", "nothing was changed", "oidc:ann@example.com#")
+		testkit.WantIn(t, c.browse(t)("person?user=ann@example.com"), "has not verified", "oidc:ann@example.com#")
+		c.as(t, mallory).Must("whoami")
 	})
 }
 
@@ -136,32 +136,32 @@ func TestTheDisabledStayOutAfterAnUpgradeAndAtANewIssuer(t *testing.T) {
 		offboard := func(subject string, verbs ...string) (principal string) {
 			_, principal = c.login(t, subject, subject+"@example.com")
 			for _, verb := range verbs {
-				c.jeton(t, 0, admin, "user", verb, subject+"@example.com")
+				c.as(t, admin).Must("user", verb, subject+"@example.com")
 			}
 			return principal
 		}
 		disabled := []string{offboard("ann", "disable"), offboard("bob", "disable", "delete")}
-		has(t, c.jeton(t, 1, admin, "user", "disable", offboard("forgotten", "delete")), "remembers no person")
+		testkit.WantIn(t, c.as(t, admin).Expect(1, "user", "disable", offboard("forgotten", "delete")), "remembers no person")
 
 		level = fsm.ClaimsLevel
 		restart()
 		disabled = append(disabled, offboard("cy", "delete", "disable"))
 		c.login(t, "successor", "ann@example.com")
 		c.login(t, "successor", "cy@example.com")
-		if status := c.jeton(t, 0, admin, "status"); strings.Contains(status, "disabled") {
+		if status := c.as(t, admin).Expect(0, "status"); strings.Contains(status, "disabled") {
 			t.Errorf("the provider has not changed: %s", status)
 		}
 
 		copy(settings, second.Settings)
 		c.provider = second
 		restart()
-		has(t, c.jeton(t, 0, admin, "status"), append(disabled, "op.issuer")...)
-		has(t, refusal(t, second, c.node, member("ann", "renamed@example.com")), "jeton user enable", disabled[0])
-		has(t, refusal(t, second, c.node, member("2", "Bob@example.com")), disabled[1])
-		has(t, refusal(t, second, c.node, member("3", "cy@example.com")), disabled[2])
-		c.jeton(t, 0, admin, "user", "enable", disabled[2])
+		testkit.WantIn(t, c.as(t, admin).Expect(0, "status"), append(disabled, "op.issuer")...)
+		testkit.WantIn(t, refusal(t, second, c.node, member("ann", "renamed@example.com")), "jeton user enable", disabled[0])
+		testkit.WantIn(t, refusal(t, second, c.node, member("2", "Bob@example.com")), disabled[1])
+		testkit.WantIn(t, refusal(t, second, c.node, member("3", "cy@example.com")), disabled[2])
+		c.as(t, admin).Must("user", "enable", disabled[2])
 		c.login(t, "3", "cy@example.com")
-		c.jeton(t, 0, admin, "user", "disable", disabled[2])
+		c.as(t, admin).Must("user", "disable", disabled[2])
 		c.login(t, "3", "cy@example.com")
 		refusal(t, second, c.node, member("cy", "cy@example.com"))
 	})

@@ -4,7 +4,6 @@ package people_test
 
 import (
 	"net/http"
-	"strings"
 	"testing"
 
 	"jeton/cmd/internal/commandtest"
@@ -41,22 +40,7 @@ func (c company) login(t *testing.T, subject, name string) (token, principal str
 	return token, principal
 }
 
-// jeton runs a command with the token, and returns all that it prints.
-func (c company) jeton(t *testing.T, wantCode int, token string, args ...string) string {
-	t.Helper()
-	var out strings.Builder
-	env := []string{"JETON_URL=" + c.node.URL(), "JETON_TOKEN=" + token}
-	if code := commandtest.Run(t, append([]string{"jeton"}, args...), strings.NewReader(""), &out, &out, env); code != wantCode {
-		t.Fatalf("jeton %s exits with %d: %s", args, code, &out)
-	}
-	return out.String()
-}
-
-func has(t *testing.T, text string, parts ...string) {
-	t.Helper()
-	for _, part := range parts {
-		if !strings.Contains(text, part) {
-			t.Errorf("%q is not in:\n%s", part, text)
-		}
-	}
+// as returns a terminal whose commands use the token.
+func (c company) as(t *testing.T, token string) commandtest.Terminal {
+	return commandtest.NewTerminal(t, "JETON_URL="+c.node.URL(), "JETON_TOKEN="+token)
 }

@@ -50,6 +50,6 @@ func TestADisabledPersonStaysOutAtANodeThatIsCutOffAndAfterItsRecovery(t *testin
 		c.login(t, "bob", "bob@example.com")
 		const public = "https://jeton.example"
 		p.Set(testissuer.Behavior{IDToken: member("ann", "ann@example.com")})
-		has(t, p.NewBrowser(t, public, n).Open(public+"/_jeton/login/start").Text(), "ann@example.com is disabled")
+		testkit.WantIn(t, p.NewBrowser(t, public, n).Open(public+"/_jeton/login/start").Text(), "ann@example.com is disabled")
 	})
 }

@@ -27,27 +27,27 @@ func TestPeople(t *testing.T) {
 func (c company) offboarding(t *testing.T) {
 	admin, _ := c.login(t, "admin", "admin@example.com")
 	ann, principal := c.login(t, "ann", "ann@example.com")
-	has(t, c.jeton(t, 0, ann, "whoami"), "name          ann@example.com\n", "username      "+principal+"\n",
+	testkit.WantIn(t, c.as(t, ann).Expect(0, "whoami"), "name          ann@example.com\n", "username      "+principal+"\n",
 		"groups        platform-team\n", "roles         superuser, from the role mapping platform\n", "\nexpires ")
-	c.jeton(t, 0, ann, "account", "create", "apps/ci")
+	c.as(t, ann).Must("account", "create", "apps/ci")
 	token := story.BearerOf(t, story.Must(t, c.node, http.MethodPost, "/_security/service/apps/ci/credential/token/deploy", "", nodetest.Bearer(ann)))
-	has(t, c.jeton(t, 0, token, "whoami"), "name          apps/ci\n", "type          service account\n", "token         deploy\n")
+	testkit.WantIn(t, c.as(t, token).Expect(0, "whoami"), "name          apps/ci\n", "type          service account\n", "token         deploy\n")
 
-	has(t, c.jeton(t, 0, admin, "user", "list"), "LAST SIGN-IN", "\nelastic ", "\n"+principal+" ")
-	has(t, c.jeton(t, 0, admin, "user", "list", "-o", "csv"), principal+",true,superuser,ann@example.com,,platform-team,20")
-	has(t, c.jeton(t, 0, admin, "user", "list", "-o", "json"), `"subject": "ann"`)
+	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "list"), "LAST SIGN-IN", "\nelastic ", "\n"+principal+" ")
+	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "list", "-o", "csv"), principal+",true,superuser,ann@example.com,,platform-team,20")
+	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "list", "-o", "json"), `"subject": "ann"`)
 	if users := story.Must(t, c.node, http.MethodGet, "/_security/user", "").Body; strings.Contains(users, "ann") {
 		t.Errorf("Elasticsearch's route lists people: %s", users)
 	}
 
-	has(t, c.jeton(t, 0, admin, "user", "disable", "Ann@Example.com"), "ann@example.com was disabled, and signed out everywhere\n", "apps/ci/deploy")
-	c.jeton(t, 1, ann, "whoami")
-	has(t, c.jeton(t, 0, admin, "user", "delete", "ann@example.com"), "ann@example.com was deleted, and stays disabled\n", "apps/ci/deploy")
-	has(t, c.jeton(t, 0, admin, "user", "show", "ann@example.com"), "person, deleted\n", "enabled       no\n")
-	has(t, c.jeton(t, 1, admin, "user", "delete", "ann@example.com"), "already deleted")
-	has(t, c.jeton(t, 0, admin, "user", "enable", "ann@example.com"), "can sign in again")
+	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "disable", "Ann@Example.com"), "ann@example.com was disabled, and signed out everywhere\n", "apps/ci/deploy")
+	c.as(t, ann).Expect(1, "whoami")
+	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "delete", "ann@example.com"), "ann@example.com was deleted, and stays disabled\n", "apps/ci/deploy")
+	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "show", "ann@example.com"), "person, deleted\n", "enabled       no\n")
+	testkit.WantIn(t, c.as(t, admin).Expect(1, "user", "delete", "ann@example.com"), "already deleted")
+	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "enable", "ann@example.com"), "can sign in again")
 	c.login(t, "ann", "ann@example.com")
-	c.jeton(t, 1, ann, "whoami")
+	c.as(t, ann).Expect(1, "whoami")
 }
 
 func (c company) ambiguity(t *testing.T) {
@@ -57,19 +57,19 @@ func (c company) ambiguity(t *testing.T) {
 	c.login(t, "impostor", ofFirst)
 	story.Must(t, c.node, http.MethodPut, "/_security/user/kim@example.com", `{"password":"a-long-password","roles":["viewer"]}`)
 
-	refusal := c.jeton(t, 1, admin, "user", "disable", "kim@example.com")
-	has(t, refusal, "is ambiguous", "\n  jeton user disable kim@example.com --local", ofFirst, ofSecond)
-	has(t, c.jeton(t, 0, admin, "user", "show", "--local", "kim@example.com"), "type          user\n", "roles         viewer\n", "enabled       yes\n")
-	has(t, c.jeton(t, 0, admin, "user", "disable", "--local", "kim@example.com"), "kim@example.com was disabled\n")
-	c.jeton(t, 0, first, "whoami")
-	has(t, c.jeton(t, 0, admin, "user", "delete", ofFirst), "signed out everywhere; they can sign in again")
-	c.jeton(t, 1, first, "whoami")
-	c.jeton(t, 0, second, "whoami")
+	refusal := c.as(t, admin).Expect(1, "user", "disable", "kim@example.com")
+	testkit.WantIn(t, refusal, "is ambiguous", "\n  jeton user disable kim@example.com --local", ofFirst, ofSecond)
+	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "show", "--local", "kim@example.com"), "type          user\n", "roles         viewer\n", "enabled       yes\n")
+	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "disable", "--local", "kim@example.com"), "kim@example.com was disabled\n")
+	c.as(t, first).Must("whoami")
+	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "delete", ofFirst), "signed out everywhere; they can sign in again")
+	c.as(t, first).Expect(1, "whoami")
+	c.as(t, second).Must("whoami")
 }
 
 func (c company) entrances(t *testing.T) {
 	token, principal := c.login(t, "lookalike", "apps/ci")
-	has(t, principal, "oidc:apps%2Fci#")
+	testkit.WantIn(t, principal, "oidc:apps%2Fci#")
 	story.Must(t, c.node, http.MethodPut, "/_jeton/service/shop/orders", `{"allow":{"all":{"accounts":["*/*"]},"admins":{"roles":["superuser"]}}}`)
 	for _, path := range []string{
 		"/_jeton/auth?role=superuser", "/_jeton/auth?users=true&role=viewer", "/_jeton/auth?users=true&account=*/*", "/_jeton/check/shop/orders/",
@@ -80,7 +80,7 @@ func (c company) entrances(t *testing.T) {
 	if got := passed.Header.Get("Remote-User"); got != principal {
 		t.Errorf("the service is told of %q", got)
 	}
-	has(t, story.Form(t, c.node, "/oauth2/introspect", story.As("elastic", nodetest.Password), "token", token).Body, `"`+principal+`"`)
+	testkit.WantIn(t, story.Form(t, c.node, "/oauth2/introspect", story.As("elastic", nodetest.Password), "token", token).Body, `"`+principal+`"`)
 }
 
 func (c company) console(t *testing.T) {
@@ -91,7 +91,7 @@ func (c company) console(t *testing.T) {
 		return story.Must(t, c.node, http.MethodGet, "/_console/"+page, "", cookie...).Body
 	}
 	me := open("whoami")
-	has(t, me, "<h1>admin@example.com</h1>", ">platform-team<", ">superuser<", ">platform</a>", "Session ends")
+	testkit.WantIn(t, me, "<h1>admin@example.com</h1>", ">platform-team<", ">superuser<", ">platform</a>", "Session ends")
 
 	const name = "<b>eve</b>"
 	eve, principal := c.login(t, "eve", name)
@@ -100,13 +100,13 @@ func (c company) console(t *testing.T) {
 		t.Helper()
 		return story.Must(t, c.node, http.MethodPost, "/_console/"+page, form.Encode(), append(cookie, nodetest.Header("Content-Type", "application/x-www-form-urlencoded"))...).Body
 	}
-	has(t, open("people?q=EVE"), html.EscapeString(name), "1–1 of 1")
-	has(t, open("person?user="+url.QueryEscape(principal)), "<h1>"+html.EscapeString(name), ">Disable<")
-	has(t, submit("enable-person"), ">Enable<")
-	c.jeton(t, 1, eve, "whoami")
-	has(t, submit("delete-person"), "They stay disabled.")
+	testkit.WantIn(t, open("people?q=EVE"), html.EscapeString(name), "1–1 of 1")
+	testkit.WantIn(t, open("person?user="+url.QueryEscape(principal)), "<h1>"+html.EscapeString(name), ">Disable<")
+	testkit.WantIn(t, submit("enable-person"), ">Enable<")
+	c.as(t, eve).Expect(1, "whoami")
+	testkit.WantIn(t, submit("delete-person"), "They stay disabled.")
 	form.Set("sure", "yes")
 	submit("delete-person")
-	has(t, open("people?q=eve"), "No person matches.")
-	has(t, open("person?user="+url.QueryEscape(principal)), "cannot sign in until they are enabled")
+	testkit.WantIn(t, open("people?q=eve"), "No person matches.")
+	testkit.WantIn(t, open("person?user="+url.QueryEscape(principal)), "cannot sign in until they are enabled")
 }

@@ -23,36 +23,36 @@ func TestAProxyFollowsItsPersonFromOneSessionToTheNext(t *testing.T) {
 	inShop(t, 1, func(s *shop) {
 		testkit.Long(s.T)
 		ann := s.laptop()
-		has(s.T, ann.run(1, "proxy", orders+"=0", "--as-me", "--url", s.cluster.Nodes[0].URL()), "you are not signed in", "run: jeton login")
+		testkit.WantIn(s.T, ann.Expect(1, "proxy", orders+"=0", "--as-me", "--url", s.cluster.Nodes[0].URL()), "you are not signed in", "run: jeton login")
 		ann.signIn("ann", "oncall")
 		port := ann.proxy("--as-me")
-		has(s.T, s.get(port, "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
+		testkit.WantIn(s.T, s.get(port, "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
 
 		stream := port.Stream(http.MethodGet, "/orders")
-		ann.run(0, "logout")
+		ann.Must("logout")
 		stream.IsAborted(s.T)
-		has(s.T, s.get(port, "/orders", http.StatusBadGateway), "you are not signed in", "run: jeton login --url "+s.cluster.Nodes[0].URL())
+		testkit.WantIn(s.T, s.get(port, "/orders", http.StatusBadGateway), "you are not signed in", "run: jeton login --url "+s.cluster.Nodes[0].URL())
 		ann.signIn("ann", "oncall")
 		s.get(port, "/orders", http.StatusOK)
 		ann.signIn("ann", "oncall") // which revokes the previous session
 		s.get(port, "/orders", http.StatusOK)
 
 		ann.signIn("bob", "oncall")
-		has(s.T, s.get(port, "/orders", http.StatusBadGateway), "somebody else has signed in")
+		testkit.WantIn(s.T, s.get(port, "/orders", http.StatusBadGateway), "somebody else has signed in")
 		ann.signIn("ann", "oncall")
-		has(s.T, s.get(port, "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
+		testkit.WantIn(s.T, s.get(port, "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
 
-		s.admin.run(0, "user", "disable", "ann@example.com")
-		has(s.T, s.get(port, "/orders", http.StatusBadGateway), "has ended, or you were disabled", "run: jeton login")
-		s.admin.run(0, "user", "enable", "ann@example.com")
+		s.admin.Must("user", "disable", "ann@example.com")
+		testkit.WantIn(s.T, s.get(port, "/orders", http.StatusBadGateway), "has ended, or you were disabled", "run: jeton login")
+		s.admin.Must("user", "enable", "ann@example.com")
 		ann.signIn("ann", "oncall")
 		s.get(port, "/orders", http.StatusOK)
 
 		time.Sleep(time.Minute) // the session's lifetime
-		has(s.T, s.get(port, "/orders", http.StatusBadGateway), "has ended", "run: jeton login")
+		testkit.WantIn(s.T, s.get(port, "/orders", http.StatusBadGateway), "has ended", "run: jeton login")
 		ann.signIn("ann", "oncall")
 		s.get(port, "/orders", http.StatusOK)
-		if fleet := s.admin.run(0, "fleet", "list"); strings.Contains(fleet, "proxy") {
+		if fleet := s.admin.Expect(0, "fleet", "list"); strings.Contains(fleet, "proxy") {
 			s.Errorf("a person's proxy is in the fleet:\n%s", fleet)
 		}
 	}, "login.lifetime=1m", "xpack.security.authc.token.timeout=10s")
@@ -63,9 +63,9 @@ func TestAProxyWorksAgainWhenItsPersonsRoleReturns(t *testing.T) {
 		ann := s.laptop()
 		ann.signIn("ann", "oncall")
 		port := ann.proxy("--as-me")
-		s.admin.run(0, "role-mapping", "update", "oncall", "--enabled=false")
-		has(s.T, s.get(port, "/orders", http.StatusBadGateway), "have lost your last role")
-		s.admin.run(0, "role-mapping", "update", "oncall", "--enabled=true")
+		s.admin.Must("role-mapping", "update", "oncall", "--enabled=false")
+		testkit.WantIn(s.T, s.get(port, "/orders", http.StatusBadGateway), "have lost your last role")
+		s.admin.Must("role-mapping", "update", "oncall", "--enabled=true")
 		testkit.Eventually(s.T, "the proxy to work", func() bool { return port.Call(http.MethodGet, "/orders") == http.StatusOK })
 	})
 }
@@ -73,16 +73,16 @@ func TestAProxyWorksAgainWhenItsPersonsRoleReturns(t *testing.T) {
 func TestAPersonsProxyVerifiesAServiceWithItsRoot(t *testing.T) {
 	inShop(t, 1, func(s *shop) {
 		address, upstream := testkit.FreeAddress(s.T), testkit.Serve(s.T, guardtest.Service(nil))
-		s.admin.run(0, "service", "update", orders, "--service-url", "https://"+address, "--tls", "auto")
+		s.admin.Must("service", "update", orders, "--service-url", "https://"+address, "--tls", "auto")
 		ann := s.laptop()
 		ann.signIn("ann", "oncall")
 		port := ann.proxy("--as-me")
-		has(s.T, ann.run(1, "proxy", orders+"=0", "--as-me", "--to", orders+"="+s.guard.URL), "no token over http")
+		testkit.WantIn(s.T, ann.Expect(1, "proxy", orders+"=0", "--as-me", "--to", orders+"="+s.guard.URL), "no token over http")
 
-		s.admin.run(0, "service", "rotate-roots", "--yes") // so the proxy's first root is outdated
-		environ := []string{"JETON_URL=" + s.cluster.Nodes[0].URL(), "JETON_TOKEN=" + s.admin.value("token", "create", orders, "second")}
+		s.admin.Must("service", "rotate-roots", "--yes") // so the proxy's first root is outdated
+		environ := []string{"JETON_URL=" + s.cluster.Nodes[0].URL(), "JETON_TOKEN=" + s.admin.Value("token", "create", orders, "second")}
 		commandtest.Start(s.T, environ, "guard", orders, "--listen", address, "--tls", "auto", "--upstream", upstream.URL).Ready()
-		has(s.T, s.get(port, "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
+		testkit.WantIn(s.T, s.get(port, "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
 	})
 }
 
@@ -103,22 +103,22 @@ func TestAProxyStaysWithItsClusterWhenTheAddressLeadsToAnother(t *testing.T) {
 		ann.signInAt(forwarded.URL, staging, "ann", "oncall")
 		port := ann.proxy("--as-me")
 		ann.signInAt(production.cluster.Nodes[0].URL(), production, "ann", "oncall")
-		staging.admin.run(0, "user", "disable", "ann@example.com")
-		has(staging.T, staging.get(port, "/orders", http.StatusBadGateway), "run: jeton login --url "+forwarded.URL)
-		staging.admin.run(0, "user", "enable", "ann@example.com")
+		staging.admin.Must("user", "disable", "ann@example.com")
+		testkit.WantIn(staging.T, staging.get(port, "/orders", http.StatusBadGateway), "run: jeton login --url "+forwarded.URL)
+		staging.admin.Must("user", "enable", "ann@example.com")
 		ann.signInAt(forwarded.URL, staging, "ann", "oncall")
 		staging.get(port, "/orders", http.StatusOK)
 		time.Sleep(5 * time.Second) // requests cause a login at most that often
 
 		behind.Store(production)
-		staging.admin.run(0, "user", "disable", "ann@example.com") // so the proxy needs a new token
-		has(staging.T, staging.get(port, "/orders", http.StatusBadGateway), "a different cluster at this address")
-		has(staging.T, ann.run(1, "login", "--service", orders), "your token was not sent")
+		staging.admin.Must("user", "disable", "ann@example.com") // so the proxy needs a new token
+		testkit.WantIn(staging.T, staging.get(port, "/orders", http.StatusBadGateway), "a different cluster at this address")
+		testkit.WantIn(staging.T, ann.Expect(1, "login", "--service", orders), "your token was not sent")
 		if tokensSent.Load() > 0 {
 			staging.Error("the session was sent to a different cluster")
 		}
 		ann.signInAt(forwarded.URL, production, "ann", "oncall")
-		has(staging.T, staging.get(port, "/orders", http.StatusBadGateway), "a different cluster from the one with which the proxy started")
+		testkit.WantIn(staging.T, staging.get(port, "/orders", http.StatusBadGateway), "a different cluster from the one with which the proxy started")
 	})
 }
 
@@ -126,40 +126,40 @@ func TestAProxyUsesASessionOnlyWhenItIsToldTo(t *testing.T) {
 	inShop(t, 1, func(s *shop) {
 		ann := s.laptop()
 		ann.signIn("ann", "oncall")
-		has(s.T, ann.run(64, "proxy", orders+"=0"), "never as a person")
-		has(s.T, ann.run(64, "proxy", orders+"=0", "--as-me", "--account", "shop/web"), "leave out --account")
-		ann.environ = append(ann.environ, "JETON_TOKEN="+s.web)
-		has(s.T, s.get(ann.proxy("--url", s.cluster.Nodes[0].URL()), "/orders", http.StatusOK), "Remote-User: shop/web")
-		has(s.T, s.get(ann.proxy("--as-me"), "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
+		testkit.WantIn(s.T, ann.Expect(64, "proxy", orders+"=0"), "never as a person")
+		testkit.WantIn(s.T, ann.Expect(64, "proxy", orders+"=0", "--as-me", "--account", "shop/web"), "leave out --account")
+		ann.Env = append(ann.Env, "JETON_TOKEN="+s.web)
+		testkit.WantIn(s.T, s.get(ann.proxy("--url", s.cluster.Nodes[0].URL()), "/orders", http.StatusOK), "Remote-User: shop/web")
+		testkit.WantIn(s.T, s.get(ann.proxy("--as-me"), "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
 
-		has(s.T, ann.run(64, "login", "--service", orders), "needs an account")
-		ann.environ[len(ann.environ)-1] = "JETON_TOKEN="
-		has(s.T, ann.run(1, "login", "--service", orders), "JETON_TOKEN is empty")
+		testkit.WantIn(s.T, ann.Expect(64, "login", "--service", orders), "needs an account")
+		ann.Env[len(ann.Env)-1] = "JETON_TOKEN="
+		testkit.WantIn(s.T, ann.Expect(1, "login", "--service", orders), "JETON_TOKEN is empty")
 
 		bob := s.laptop()
 		bob.signIn("bob", "staff")
-		has(s.T, bob.run(1, "proxy", orders+"=0", "--as-me"), "has no rule for oidc:bob@example.com#")
+		testkit.WantIn(s.T, bob.Expect(1, "proxy", orders+"=0", "--as-me"), "has no rule for oidc:bob@example.com#")
 	})
 }
 
 func TestAServiceTokenNamesItsAccount(t *testing.T) {
 	inShop(t, 1, func(s *shop) {
-		host := terminal{s, []string{"JETON_URL=" + s.cluster.Nodes[0].URL()}}
+		host := employee{commandtest.NewTerminal(s.T, "JETON_URL="+s.cluster.Nodes[0].URL()), s}
 		file := func(text string) string {
 			path := filepath.Join(s.TempDir(), "secret")
 			testkit.WriteFile(s.T, path, text+"\n")
 			return path
 		}
-		has(s.T, s.get(host.proxy("--token-file", file(s.web)), "/orders", http.StatusOK), "Remote-User: shop/web")
-		token := host.value("login", "--token-file", file(s.web), "--service", orders, "--role", "shop-oncall")
-		has(s.T, s.get(s.guard, "/orders", http.StatusOK, nodetest.Bearer(token)), "Remote-User: shop/web")
+		testkit.WantIn(s.T, s.get(host.proxy("--token-file", file(s.web)), "/orders", http.StatusOK), "Remote-User: shop/web")
+		token := host.Value("login", "--token-file", file(s.web), "--service", orders, "--role", "shop-oncall")
+		testkit.WantIn(s.T, s.get(s.guard, "/orders", http.StatusOK, nodetest.Bearer(token)), "Remote-User: shop/web")
 
 		key := file("legacy_3f9a1c7e5b2d48a6c0e1")
-		has(s.T, host.run(64, "proxy", orders+"=0", "--token-file", key), "does not name its account", "--account")
-		has(s.T, host.run(64, "proxy", orders+"=0", "--jwt-file", key), "a JWT does not name its account")
-		has(s.T, host.run(64, "proxy", orders+"=0", "--token-file", file(s.web), "--account="), "--account is empty")
-		has(s.T, host.run(64, "login", "--token-file", key), "does not name its account")
-		has(s.T, host.run(64, "login", "--jwt-file", key), "needs an account")
+		testkit.WantIn(s.T, host.Expect(64, "proxy", orders+"=0", "--token-file", key), "does not name its account", "--account")
+		testkit.WantIn(s.T, host.Expect(64, "proxy", orders+"=0", "--jwt-file", key), "a JWT does not name its account")
+		testkit.WantIn(s.T, host.Expect(64, "proxy", orders+"=0", "--token-file", file(s.web), "--account="), "--account is empty")
+		testkit.WantIn(s.T, host.Expect(64, "login", "--token-file", key), "does not name its account")
+		testkit.WantIn(s.T, host.Expect(64, "login", "--jwt-file", key), "needs an account")
 	})
 }
 
@@ -169,10 +169,10 @@ func TestTheTokensOfAPersonsCommandEndWithIt(t *testing.T) {
 	s := openShop(t, 1)
 	ann := s.laptop()
 	ann.signIn("ann", "oncall")
-	ann.environ = append(ann.environ, "JETON_TOKEN="+s.web, "KEPT=1")
-	out := ann.run(7, "proxy", orders+"=0", "--as-me", "--", "sh", "-c", `echo "kept=$KEPT token=$JETON_TOKEN."; exit 7`)
-	has(t, out, "kept=1 token=.")
+	ann.Env = append(ann.Env, "JETON_TOKEN="+s.web, "KEPT=1")
+	out := ann.Expect(7, "proxy", orders+"=0", "--as-me", "--", "sh", "-c", `echo "kept=$KEPT token=$JETON_TOKEN."; exit 7`)
+	testkit.WantIn(t, out, "kept=1 token=.")
 	story.InAudit(s.cluster, t, s.cluster.Nodes[0], "invalidate_token", "/oauth2/revoke", `"user.name":"oidc:ann@example.com#`)
-	ann.environ = ann.environ[:1]
+	ann.Env = ann.Env[:1]
 	s.get(s.guard, "/orders", http.StatusOK, ann.token()) // the session stays
 }

@@ -3,7 +3,6 @@ package people_test
 import (
 	"io"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -28,7 +27,7 @@ type shop struct {
 	*testing.T
 	cluster  *nodetest.Cluster
 	provider *signintest.Provider
-	admin    terminal
+	admin    commandtest.Terminal
 	guard    guardtest.Site
 	web      string // a token of the account shop/web, which may call the service
 }
@@ -41,21 +40,21 @@ func openShop(t *testing.T, nodes int, settings ...string) *shop {
 		urls = append(urls, n.URL())
 	}
 	cluster := "JETON_URL=" + strings.Join(urls, ",")
-	s.admin = terminal{s, []string{cluster, "JETON_USER=elastic", "JETON_PASSWORD=" + nodetest.Password}}
+	s.admin = commandtest.Admin(t, strings.Join(urls, ","))
 	address := testkit.FreeAddress(t)
 	for _, line := range []string{
 		"settings set oauth.issuer=" + publicURL, "role create shop-oncall", "role create employee", "account create shop/orders", "account create shop/web --role shop-oncall",
 		"role-mapping create oncall --group oncall --role shop-oncall", "role-mapping create staff --group staff --role employee",
 		"service create shop/orders --service-url http://" + address,
 	} {
-		s.admin.run(0, strings.Fields(line)...)
+		s.admin.Succeeds(line)
 	}
-	s.admin.run(0, "service", "update", orders, "--rule", "web: accounts=shop/web", "--rule", "oncall: people=shop-oncall methods=GET paths=/orders")
-	s.web = s.admin.value("token", "create", "shop/web", "main")
+	s.admin.Must("service", "update", orders, "--rule", "web: accounts=shop/web", "--rule", "oncall: people=shop-oncall methods=GET paths=/orders")
+	s.web = s.admin.Value("token", "create", "shop/web", "main")
 
 	over := make(chan struct{})
 	upstream := testkit.Serve(t, guardtest.Service(over))
-	commandtest.Start(t, []string{cluster, "JETON_TOKEN=" + s.admin.value("token", "create", orders, "guard")}, "guard", orders, "--listen", address, "--upstream", upstream.URL).Ready()
+	commandtest.Start(t, []string{cluster, "JETON_TOKEN=" + s.admin.Value("token", "create", orders, "guard")}, "guard", orders, "--listen", address, "--upstream", upstream.URL).Ready()
 	t.Cleanup(func() { close(over) }) // before the guard stops, because it waits for open streams
 	s.guard = guardtest.Site{T: t, URL: "http://" + address}
 	return s
@@ -73,70 +72,42 @@ func (s *shop) get(at guardtest.Site, path string, status int, options ...nodete
 	return string(body)
 }
 
-// terminal runs commands with an environment.
-type terminal struct {
-	*shop
-	environ []string
+// employee is the terminal of somebody who can sign in at a shop.
+type employee struct {
+	commandtest.Terminal
+	shop *shop
 }
 
 // laptop has a configuration directory, and no variable of Jeton.
-func (s *shop) laptop() terminal { return terminal{s, []string{"XDG_CONFIG_HOME=" + s.TempDir()}} }
-
-func (l terminal) try(stdin io.Reader, stdout, stderr io.Writer, args ...string) int {
-	return commandtest.Run(l.T, append([]string{"jeton"}, args...), stdin, stdout, stderr, l.environ)
-}
-
-// run checks the exit code of a command, and returns all that it prints.
-func (l terminal) run(wantCode int, args ...string) string {
-	l.Helper()
-	var out testkit.Log
-	if code := l.try(strings.NewReader(""), &out, &out, args...); code != wantCode {
-		l.Fatalf("jeton %s exits with %d: %s", args, code, &out)
-	}
-	return out.String()
-}
-
-// value returns the standard output of a command that must succeed.
-func (l terminal) value(args ...string) string {
-	l.Helper()
-	var stdout, stderr testkit.Log
-	if code := l.try(strings.NewReader(""), &stdout, &stderr, args...); code != 0 {
-		l.Fatalf("jeton %s exits with %d: %s", args, code, &stderr)
-	}
-	return strings.TrimSpace(stdout.String())
+func (s *shop) laptop() employee {
+	return employee{commandtest.NewTerminal(s.T, "XDG_CONFIG_HOME="+s.TempDir()), s}
 }
 
 // signIn runs `jeton login` at the first node, for NAME@example.com in these groups.
-func (l terminal) signIn(name string, groups ...string) {
+func (l employee) signIn(name string, groups ...string) {
 	l.Helper()
-	l.signInAt(l.cluster.Nodes[0].URL(), l.shop, name, groups...)
+	l.signInAt(l.shop.cluster.Nodes[0].URL(), l.shop, name, groups...)
 }
 
 // signInAt is signIn at an address that leads to a shop's cluster.
-func (l terminal) signInAt(url string, at *shop, name string, groups ...string) {
+func (l employee) signInAt(url string, at *shop, name string, groups ...string) {
 	l.Helper()
-	stdin, typed := io.Pipe()
-	defer typed.Close()
-	var out testkit.Log
-	code := make(chan int, 1)
-	go func() { code <- l.try(stdin, &out, &out, "login", "--no-browser", "--url", url) }()
-	challenge := regexp.MustCompile(`challenge=\S+\n`)
-	testkit.Eventually(l.T, "the address of the sign-in", func() bool { return challenge.MatchString(out.String()) })
+	login := l.Begin("login", "--no-browser", "--url", url)
+	_, challenge, _ := strings.Cut(login.Address(), "challenge=")
 	at.provider.Set(testissuer.Behavior{IDToken: testissuer.Claims{"sub": name, "email": name + "@example.com", "email_verified": true, "groups": groups}})
-	page := at.provider.NewBrowser(l.T, publicURL, at.cluster.Nodes[0]).Open(publicURL + "/_jeton/login/start?" + strings.TrimSpace(challenge.FindString(out.String())))
-	if _, err := io.WriteString(typed, page.Code(l.T)+"\n"); err != nil || typed.Close() != nil || <-code != 0 {
-		l.Fatalf("%s cannot sign in: %v %s", name, err, &out)
-	}
+	page := at.provider.NewBrowser(l.T, publicURL, at.cluster.Nodes[0]).Open(publicURL + "/_jeton/login/start?challenge=" + challenge)
+	login.Paste(page.Code(l.T))
+	login.Ends(0)
 }
 
 // token returns the person's token for shop/orders.
-func (l terminal) token() nodetest.Option {
+func (l employee) token() nodetest.Option {
 	l.Helper()
-	return nodetest.Bearer(l.value("login", "--service", orders))
+	return nodetest.Bearer(l.Value("login", "--service", orders))
 }
 
 // proxy starts a proxy for shop/orders, and returns its port.
-func (l terminal) proxy(flags ...string) guardtest.Site {
+func (l employee) proxy(flags ...string) guardtest.Site {
 	l.Helper()
-	return guardtest.Site{T: l.T, URL: commandtest.Start(l.T, l.environ, append([]string{"proxy", orders + "=0"}, flags...)...).Ready()}
+	return guardtest.Site{T: l.T, URL: commandtest.Start(l.T, l.Env, append([]string{"proxy", orders + "=0"}, flags...)...).Ready()}
 }

@@ -38,9 +38,9 @@ func TestASessionDoesNotFailOverToADifferentCluster(t *testing.T) {
 		port := ann.proxy("--as-me")
 
 		leaderless.Store(true)
-		ann.run(1, "user", "list")
-		has(s.T, ann.run(1, "login", "--service", orders), "no leader")
-		s.admin.run(0, "user", "disable", "ann@example.com") // so the proxy needs a new token
+		ann.Expect(1, "user", "list")
+		testkit.WantIn(s.T, ann.Expect(1, "login", "--service", orders), "no leader")
+		s.admin.Must("user", "disable", "ann@example.com") // so the proxy needs a new token
 		s.get(port, "/orders", http.StatusUnauthorized)
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 	"jeton/node/settings"
@@ -79,7 +80,7 @@ func TestDevRunsACommandAndEndsAsItDoes(t *testing.T) {
 	cmd.Stdin = strings.NewReader("typed\n")
 	p.finish(cmd).want(7, "typed\nshop/orders\n", "")
 
-	p.run("-E", "xpack.security.http.ssl.enabled=true", "--", "sh", "-c", "jeton whoami | grep -o elastic").want(exitOK, "elastic\n", "")
+	p.run("-E", "xpack.security.http.ssl.enabled=true", "--", "sh", "-c", "jeton whoami | grep -o elastic").want(exit.OK, "elastic\n", "")
 	p.run("--", "no-such-program").want(127, "", "cannot run the command")
 	p.run("--", "make test").want(127, "", "no quotes")
 	p.run("--", "./shop.yml").want(126, "", "cannot run the command")
@@ -91,15 +92,15 @@ func TestDevRunsACommandAndEndsAsItDoes(t *testing.T) {
 func TestDevRefusesBadFilesBeforeTheCommandStarts(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	p.run("-f", "missing.yml", "--", "echo", "ran").want(exitFailed, "", "missing.yml")
+	p.run("-f", "missing.yml", "--", "echo", "ran").want(exit.Failed, "", "missing.yml")
 	p.write("typo.yml", strings.Replace(shopRules, "allow", "alow", 1))
-	p.run("-f", "typo.yml", "--", "echo", "ran").want(exitFailed, "", `typo.yml:5: service shop/orders: unknown key "alow"`)
+	p.run("-f", "typo.yml", "--", "echo", "ran").want(exit.Failed, "", `typo.yml:5: service shop/orders: unknown key "alow"`)
 
 	p.write("job.yml", `accounts: {shop/job: {roles: [platform-read], trusts: {main: {issuer: ci, claims: {sub: job}}}}}`)
-	p.run("-f", "job.yml", "--", "echo", "ran").want(exitFailed, "", "add the file that defines it with another -f")
+	p.run("-f", "job.yml", "--", "echo", "ran").want(exit.Failed, "", "add the file that defines it with another -f")
 	p.write("platform.yml", `issuers: {ci: {url: "https://ci.example", jwks: {keys: [{kty: EC, crv: P-256, kid: one,
   x: MKBCTNIcKUSDii11ySs3526iDZ8AiTo7Tu6KPAqv7D4, "y": 4Etl6SRW2YiLUrN5vfvVHuhp7x8PxltmWWlbbM4IFyM}]}}}`)
-	p.run("-f", "job.yml", "-f", "platform.yml", "--", "echo", "ran").want(exitOK, "ran\n", "role platform-read does not exist")
+	p.run("-f", "job.yml", "-f", "platform.yml", "--", "echo", "ran").want(exit.OK, "ran\n", "role platform-read does not exist")
 }
 
 func TestProductionStaysOutOfADevRun(t *testing.T) {
@@ -116,7 +117,7 @@ func TestProductionStaysOutOfADevRun(t *testing.T) {
 	own := []string{"XDG_CONFIG_HOME=" + t.TempDir(), "JETON_URL=" + url, "JETON_PASSWORD=" + programtest.Password, "BROWSER=./browser"}
 	shell := exec.Command("sh", "-ec", "chmod +x browser; echo tutorial-password | jeton user create jane --role superuser; unset JETON_PASSWORD; jeton login")
 	shell.Dir, shell.Env = p.dir, slices.Concat(p.dev().Env, own, []string{"no_proxy=*"})
-	if o := programtest.Finish(t, shell); o.Code != exitOK {
+	if o := programtest.Finish(t, shell); o.Code != exit.OK {
 		t.Fatalf("signing in to production: %+v", o)
 	}
 
@@ -128,7 +129,7 @@ func TestProductionStaysOutOfADevRun(t *testing.T) {
 		cmd.Env = append(cmd.Env, name+"=of-production")
 	}
 	o := programtest.Finish(t, cmd)
-	if o.Code != exitFailed || !strings.Contains(o.Stdout, "shop/web") || strings.Count(o.Stderr, "HTTP 401") != 2 {
+	if o.Code != exit.Failed || !strings.Contains(o.Stdout, "shop/web") || strings.Count(o.Stderr, "HTTP 401") != 2 {
 		t.Errorf("the run does not have its own cluster, or has the sign-in: %+v", o)
 	}
 	for _, leak := range []string{"of-production", "shop/live", url + "\n", programtest.Password} {
@@ -171,14 +172,14 @@ func TestTheClusterOfDevOutlivesASignalledCommand(t *testing.T) {
 func TestTwoRunsOfDevShareAMachine(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	p.run("-f", "shop.yml", "--", "jeton", "dev", "--nodes", "1", "-f", "shop.yml", "--", "echo", "both run").want(exitOK, "both run\n", "")
+	p.run("-f", "shop.yml", "--", "jeton", "dev", "--nodes", "1", "-f", "shop.yml", "--", "echo", "both run").want(exit.OK, "both run\n", "")
 
 	busy, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer busy.Close()
-	p.run("--http-port", fmt.Sprint(busy.Addr().(*net.TCPAddr).Port), "--", "echo", "ran").want(exitFailed, "", "is in use")
+	p.run("--http-port", fmt.Sprint(busy.Addr().(*net.TCPAddr).Port), "--", "echo", "ran").want(exit.Failed, "", "is in use")
 }
 
 // The test takes the port of node1 while node0 starts. If it comes too late, it tries again.
@@ -194,7 +195,7 @@ func TestDevStartsAgainIfAnotherProgramTakesAFreePort(t *testing.T) {
 		if listener != nil {
 			_ = listener.Close()
 		}
-		o.want(exitOK, "ran\n", "")
+		o.want(exit.OK, "ran\n", "")
 		return strings.Contains(o.Stderr, "starting again")
 	})
 }
@@ -221,18 +222,18 @@ func takePortOfNode1(temporary string, done <-chan struct{}) net.Listener {
 func TestDevAppliesFilesToTheClusterOfAnEarlierRun(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	p.run(append(ownPorts(t), "--data", "kept", "-f", "shop.yml", "--", "true")...).want(exitOK, "", "")
+	p.run(append(ownPorts(t), "--data", "kept", "-f", "shop.yml", "--", "true")...).want(exit.OK, "", "")
 	p.write("more.yml", "accounts: {shop/report: {}}")
 	const list = "jeton account list shop | grep -o 'shop/[a-z]*'"
-	p.run("--data", "kept", "-f", "more.yml", "--", "sh", "-c", list).want(exitOK, "shop/report\nshop/web\n", "")
+	p.run("--data", "kept", "-f", "more.yml", "--", "sh", "-c", list).want(exit.OK, "shop/report\nshop/web\n", "")
 
 	if err := os.Remove(filepath.Join(p.dir, "kept", "node0", "data", "initial_password")); err != nil {
 		t.Fatal(err)
 	}
-	p.run("--data", "kept", "--", "echo", "ran").want(exitFailed, "", "set ELASTIC_PASSWORD")
+	p.run("--data", "kept", "--", "echo", "ran").want(exit.Failed, "", "set ELASTIC_PASSWORD")
 	wrong := p.dev("--data", "kept", "-f", "shop.yml", "--", "echo", "ran")
 	wrong.Env = append(wrong.Env, "ELASTIC_PASSWORD=a wrong password")
-	p.finish(wrong).want(exitFailed, "", "set ELASTIC_PASSWORD")
+	p.finish(wrong).want(exit.Failed, "", "set ELASTIC_PASSWORD")
 }
 
 func TestThePageOnDevelopingWorks(t *testing.T) {

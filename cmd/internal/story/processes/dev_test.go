@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
@@ -45,7 +46,7 @@ func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {
 	shell := exec.Command("sh", "-ec", export+"\njeton status\n"+use)
 	shell.Env = []string{testkit.AsProgram(), "PATH=" + os.Getenv("PATH")}
 	o := programtest.Finish(t, shell)
-	if o.Code != exitOK || !strings.Contains(o.Stdout, "apps/ci/build was revoked") || !strings.Contains(o.Stdout, "cluster jeton is green") {
+	if o.Code != exit.OK || !strings.Contains(o.Stdout, "apps/ci/build was revoked") || !strings.Contains(o.Stdout, "cluster jeton is green") {
 		t.Errorf("the printed lines: %+v", o)
 	}
 	if _, err := exec.LookPath("curl"); err == nil && !strings.Contains(o.Stdout, "Remote-User: apps/ci") {
@@ -196,7 +197,7 @@ func TestARemovedNodeDeletesItsKeyWhileDevRuns(t *testing.T) {
 	key := filepath.Join(d.dir, "node1", "data", "node.key")
 	shell := exec.CommandContext(t.Context(), "sh", "-ec", d.export+`; test -f "$1"; "$0" node remove node1`, d.cmd.Path, key)
 	shell.Env = []string{testkit.AsProgram()}
-	if o := programtest.Finish(t, shell); o.Code != exitOK {
+	if o := programtest.Finish(t, shell); o.Code != exit.OK {
 		t.Fatalf("the removal: %+v", o)
 	}
 	testkit.Eventually(t, "node1 to delete its key", func() error {

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/signintest"
 	"jeton/internal/testing/testissuer"
@@ -63,7 +64,7 @@ func (h host) jeton(stdin string, args ...string) string {
 	cmd := h.command(args...)
 	cmd.Stdin = strings.NewReader(stdin)
 	o := programtest.Finish(h.t, cmd)
-	if o.Code != exitOK {
+	if o.Code != exit.OK {
 		h.t.Fatalf("jeton %s on machine %d: %s", strings.Join(args, " "), h.number, o.Stderr)
 	}
 	return o.Stdout

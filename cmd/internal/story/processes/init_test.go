@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/programtest"
 )
 
@@ -32,7 +33,7 @@ func TestInitCreatesAClusterOnce(t *testing.T) {
 	p := programtest.NewProcess(t, "node0")
 
 	first := initialize(t, p)
-	if first.Code != exitOK || !strings.HasPrefix(first.Stdout, "node0 is the first node of the cluster [jeton] (") {
+	if first.Code != exit.OK || !strings.HasPrefix(first.Stdout, "node0 is the first node of the cluster [jeton] (") {
 		t.Fatalf("the first time: %+v", first)
 	}
 	if again := initialize(t, p); again.Code != 1 || !strings.Contains(again.Stderr, "already belongs to a cluster, so nothing was changed") {

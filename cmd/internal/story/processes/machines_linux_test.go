@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
@@ -106,7 +107,7 @@ func TestThreeMachinesWithOneCutOff(t *testing.T) {
 	must := func(i int, args ...string) string {
 		t.Helper()
 		o := jeton(i, args...)
-		if o.Code != exitOK {
+		if o.Code != exit.OK {
 			t.Fatalf("jeton %s on machine %d: %s", strings.Join(args, " "), i, o.Stderr)
 		}
 		return strings.TrimSpace(o.Stdout)
@@ -137,21 +138,21 @@ func TestThreeMachinesWithOneCutOff(t *testing.T) {
 	must(3, "token", "create", "elastic/fleet-server", "before")
 
 	m.cable(3, "down")
-	if o := jeton(3, "token", "create", "elastic/fleet-server", "lost"); o.Code != exitFailed || !strings.Contains(o.Stderr, "503") && !strings.Contains(o.Stderr, "500") {
+	if o := jeton(3, "token", "create", "elastic/fleet-server", "lost"); o.Code != exit.Failed || !strings.Contains(o.Stderr, "503") && !strings.Contains(o.Stderr, "500") {
 		t.Errorf("create at a node that is cut off: %d %s", o.Code, o.Stderr)
 	}
 	testkit.Eventually(t, "the others to continue", func() error {
-		if o := jeton(1, "token", "create", "elastic/fleet-server", "meanwhile"); o.Code != exitOK && !strings.Contains(o.Stderr, "already exists") {
+		if o := jeton(1, "token", "create", "elastic/fleet-server", "meanwhile"); o.Code != exit.OK && !strings.Contains(o.Stderr, "already exists") {
 			return fmt.Errorf("%s", o.Stderr)
 		}
 		return nil
 	})
-	if o := jeton(3, "ready"); o.Code != exitFailed {
+	if o := jeton(3, "ready"); o.Code != exit.Failed {
 		t.Error("a node that is cut off says that it is ready")
 	}
 	m.cable(3, "up")
 	testkit.Eventually(t, "the third to be back", func() error {
-		if o := jeton(3, "ready"); o.Code != exitOK {
+		if o := jeton(3, "ready"); o.Code != exit.OK {
 			return fmt.Errorf("%s", o.Stderr)
 		}
 		return nil

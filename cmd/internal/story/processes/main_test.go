@@ -9,8 +9,6 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-const exitOK, exitFailed = 0, 1
-
 func TestMain(m *testing.M) {
 	testkit.Parallel = 6 // these wait for real timeouts
 	programtest.Main(m, func() { program.Main("dev") })

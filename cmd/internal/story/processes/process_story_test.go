@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
@@ -201,7 +202,7 @@ func TestANodeSurvivesSIGHUPAndSIGPIPE(t *testing.T) {
 	if err := p.Stderr.Close(); err != nil { // each further line of the log causes a SIGPIPE
 		t.Fatal(err)
 	}
-	if code := p.Terminate(); code != exitOK {
+	if code := p.Terminate(); code != exit.OK {
 		t.Errorf("without a reader of the log: exit code %d", code)
 	}
 }
@@ -227,7 +228,7 @@ func TestABootstrapThatIsKilledAtAnyPointCanBeRepeated(t *testing.T) {
 		if status, body, err := programtest.Send(http.MethodGet, url+"/", ""); err != nil || status != http.StatusOK {
 			t.Errorf("the first password is not accepted: %v %d %s", err, status, body)
 		}
-		if p.Terminate() != exitOK {
+		if p.Terminate() != exit.OK {
 			t.Error("the node did not stop cleanly")
 		}
 	}
@@ -262,7 +263,7 @@ func TestAClusterIsBuiltAndRunByHand(t *testing.T) {
 	if status, _, err := programtest.Send(http.MethodGet, nodes[2].Ready()+authenticate, bearer); err != nil || status != http.StatusOK {
 		t.Errorf("the token at another node: %v %d", err, status)
 	}
-	if o := programtest.Client(t, url, "token", "create", fleetServer, "ci"); o.Code != exitFailed || !strings.Contains(o.Stderr, "already exists") {
+	if o := programtest.Client(t, url, "token", "create", fleetServer, "ci"); o.Code != exit.Failed || !strings.Contains(o.Stderr, "already exists") {
 		t.Errorf("create again: %d %s", o.Code, o.Stderr)
 	}
 	if list := programtest.MustClient(t, url, "token", "list", fleetServer); !strings.Contains(list, "ci") {
@@ -275,12 +276,12 @@ func TestAClusterIsBuiltAndRunByHand(t *testing.T) {
 		}
 	}
 	programtest.MustClient(t, url, "token", "revoke", fleetServer, "ci")
-	if o := programtest.Client(t, url, "token", "revoke", fleetServer, "ci"); o.Code != exitFailed {
+	if o := programtest.Client(t, url, "token", "revoke", fleetServer, "ci"); o.Code != exit.Failed {
 		t.Errorf("revoke again: exit code %d", o.Code)
 	}
 
 	// A unit file still names the token file after the file was deleted.
-	if code := nodes[2].Terminate(); code != exitOK {
+	if code := nodes[2].Terminate(); code != exit.OK {
 		t.Errorf("SIGTERM ends the node with %d", code)
 	}
 	if err := os.Remove(file); err != nil {
@@ -291,7 +292,7 @@ func TestAClusterIsBuiltAndRunByHand(t *testing.T) {
 	programtest.WaitGreen(t, url, 3)
 
 	testkit.Eventually(t, "a transfer", func() error { // on a busy machine, node2 can be too slow to take over
-		if o := programtest.Client(t, url, "node", "transfer-leadership", "node2"); o.Code != exitOK {
+		if o := programtest.Client(t, url, "node", "transfer-leadership", "node2"); o.Code != exit.OK {
 			return errors.New(o.Stderr)
 		}
 		return nil
@@ -299,7 +300,7 @@ func TestAClusterIsBuiltAndRunByHand(t *testing.T) {
 	if leader := programtest.LeaderOf(t, nodes, url); leader != nodes[2] {
 		t.Errorf("%s leads after the transfer to node2", leader.Name)
 	}
-	if o := programtest.Client(t, url, "ready"); o.Code != exitOK {
+	if o := programtest.Client(t, url, "ready"); o.Code != exit.OK {
 		t.Errorf("ready: %d %s", o.Code, o.Stderr)
 	}
 	if ca := programtest.MustClient(t, url, "node", "ca"); !strings.Contains(ca, "BEGIN CERTIFICATE") {
@@ -307,23 +308,23 @@ func TestAClusterIsBuiltAndRunByHand(t *testing.T) {
 	}
 	programtest.MustClient(t, nodes[1].Ready(), "node", "remove", "node2")
 	<-nodes[2].Gone
-	if code := nodes[2].Cmd.ProcessState.ExitCode(); code != exitFailed {
+	if code := nodes[2].Cmd.ProcessState.ExitCode(); code != exit.Failed {
 		t.Errorf("the removed node ends with %d", code)
 	}
 	programtest.MustClient(t, nodes[1].Ready(), "node", "leave")
 	<-nodes[1].Gone
-	if code := nodes[1].Cmd.ProcessState.ExitCode(); code != exitOK {
+	if code := nodes[1].Cmd.ProcessState.ExitCode(); code != exit.OK {
 		t.Errorf("the node that left ends with %d", code)
 	}
 	// Not green: after a removal, the cluster waits ten minutes for a replacement.
 	programtest.MustClient(t, url, "health", "--wait-for-status", "yellow", "--wait-for-nodes", "1")
-	if o := programtest.Client(t, url, "node", "leave"); o.Code != exitFailed || !strings.Contains(o.Stderr, "last voter") {
+	if o := programtest.Client(t, url, "node", "leave"); o.Code != exit.Failed || !strings.Contains(o.Stderr, "last voter") {
 		t.Errorf("the last node may leave: %d %s", o.Code, o.Stderr)
 	}
-	if code := nodes[0].Terminate(); code != exitOK {
+	if code := nodes[0].Terminate(); code != exit.OK {
 		t.Errorf("SIGTERM ends the node with %d", code)
 	}
-	if o := programtest.Client(t, url, "ready"); o.Code != exitFailed {
+	if o := programtest.Client(t, url, "ready"); o.Code != exit.Failed {
 		t.Errorf("ready of a stopped node: exit code %d", o.Code)
 	}
 	for _, p := range nodes {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
@@ -132,7 +133,7 @@ func TestTheDocumentedJoinWorksOnTwoMachines(t *testing.T) {
 	install(t, first.Dir)
 	install(t, second.Dir)
 
-	if o := programtest.Finish(t, m.typed(1, first, create)); o.Code != exitOK {
+	if o := programtest.Finish(t, m.typed(1, first, create)); o.Code != exit.OK {
 		t.Fatalf("%s: %+v", create, o)
 	}
 	first.Run(m.typed(1, first, "exec "+start))
@@ -150,7 +151,7 @@ func TestTheDocumentedJoinWorksOnTwoMachines(t *testing.T) {
 	client := func(command string) programtest.Outcome {
 		t.Helper()
 		o := programtest.Finish(t, m.typed(1, first, session+"; "+command))
-		if o.Code != exitOK {
+		if o.Code != exit.OK {
 			t.Fatalf("%s: %s", command, o.Stderr)
 		}
 		return o
@@ -193,7 +194,7 @@ func TestTheDocumentedJoinWorksOnTwoMachines(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(first.Dir, "data")); err != nil {
 		t.Fatal(err)
 	}
-	if o := programtest.Finish(t, m.typed(1, first, start)); o.Code == exitOK || !strings.Contains(o.Stderr, "also after losing a disk, use --join") {
+	if o := programtest.Finish(t, m.typed(1, first, start)); o.Code == exit.OK || !strings.Contains(o.Stderr, "also after losing a disk, use --join") {
 		t.Errorf("the same start after a lost disk: %+v", o)
 	}
 }
@@ -205,7 +206,7 @@ func TestTheDocumentedSettingsFormAClusterOfThreeMachines(t *testing.T) {
 	m := newMachines(t, 3)
 	section := documented(t, "docs/operate/cluster.md", "From `jeton dev` to three machines")
 	secret := filepath.Join(t.TempDir(), "join_secret")
-	programtest.Finish(t, programtest.Command(t, "join-secret", secret)).Expect(t, exitOK, "", "")
+	programtest.Finish(t, programtest.Command(t, "join-secret", secret)).Expect(t, exit.OK, "", "")
 	nodes := make([]*programtest.Process, 3)
 	here := make([]*strings.Replacer, 3)
 	for i := range nodes {
@@ -221,7 +222,7 @@ func TestTheDocumentedSettingsFormAClusterOfThreeMachines(t *testing.T) {
 	}
 	install(t, nodes[1].Dir)
 	shell := m.typed(2, nodes[1], "PATH=bin:$PATH\n"+here[1].Replace(lastBlock(section, "sh")))
-	if o := programtest.Finish(t, shell); o.Code != exitOK || strings.Count(o.Stdout, "voter") != 3 {
+	if o := programtest.Finish(t, shell); o.Code != exit.OK || strings.Count(o.Stdout, "voter") != 3 {
 		t.Errorf("the documented commands: %+v", o)
 	}
 }

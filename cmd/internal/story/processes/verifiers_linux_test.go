@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
@@ -72,12 +73,12 @@ func TestOtherProgramsVerifyAGuardWithItsServicesRoot(t *testing.T) {
 		for _, pair := range [][2]autoGuard{{byName, byAddress}, {byAddress, byName}} {
 			g, other := pair[0], pair[1]
 			testkit.Eventually(t, g.url+" to be verified", func() error { // on a busy machine, a guard can respond with 503
-				if o := verify(g, g.rootFile); o.Code != exitOK || !strings.Contains(o.Stdout, "OK") {
+				if o := verify(g, g.rootFile); o.Code != exit.OK || !strings.Contains(o.Stdout, "OK") {
 					return fmt.Errorf("%+v", o)
 				}
 				return nil
 			})
-			if o := verify(g, other.rootFile); o.Code == exitOK || !strings.Contains(o.Stdout+o.Stderr, refusal) {
+			if o := verify(g, other.rootFile); o.Code == exit.OK || !strings.Contains(o.Stdout+o.Stderr, refusal) {
 				t.Errorf("%s with another service's root: %+v, want %q", g.url, o, refusal)
 			}
 		}
@@ -95,7 +96,7 @@ func TestOtherProgramsVerifyAGuardWithItsServicesRoot(t *testing.T) {
 	t.Run("Java", func(t *testing.T) {
 		const quickStart = "-XX:TieredStopAtLevel=1" // the optimizing compiler would cost more than these short runs
 		classes := t.TempDir()
-		if o := runInstalled(t, "javac", "-J"+quickStart, "-d", classes, "testdata/Get.java"); o.Code != exitOK {
+		if o := runInstalled(t, "javac", "-J"+quickStart, "-d", classes, "testdata/Get.java"); o.Code != exit.OK {
 			t.Fatalf("javac: %+v", o)
 		}
 		check(t, "PKIX path building failed", func(g autoGuard, rootFile string) programtest.Outcome {

@@ -60,7 +60,7 @@ func revokedProxy(s shop) {
 	local := s.proxy(service, "--admin-listen", admin)
 	s.get("http://"+admin+"/readyz").want(http.StatusOK, "")
 
-	s.jeton("token", "revoke", "shop/web", "main")
+	s.admin().Must("token", "revoke", "shop/web", "main")
 	s.get(local).want(http.StatusBadGateway, "login_failed", "cannot log in as shop/web")
 	s.awaitStatus("http://"+admin+"/readyz", http.StatusServiceUnavailable)
 	s.get("http://"+admin+"/metrics").want(http.StatusOK, "", "\njeton_proxy_ready 0\n")

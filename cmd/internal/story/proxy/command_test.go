@@ -55,7 +55,7 @@ func mistakes(s shop) {
 		"http://orders.example would":    {1, []string{s.record("http://orders.example", "") + "=0", token, "--", "echo", "started"}},
 		"http://node.example:9200 would": {1, []string{service, token, "--url", "http://node.example:9200"}},
 	} {
-		s.run(proxyArgs(c.args)...).Expect(s.T, c.code, "", want)
+		s.admin().Jeton(proxyArgs(c.args)...).Expect(s.T, c.code, "", want)
 	}
 }
 

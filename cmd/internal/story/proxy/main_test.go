@@ -53,7 +53,7 @@ func newShop(t *testing.T, settings ...string) shop {
 	testkit.WriteFile(t, s.caFile, string(s.cluster.CACert()))
 	s.cluster.Trust(s.cluster.CACert())
 	s.url = s.node.URL()
-	s.jeton("account", "create", "shop/web")
+	s.admin().Must("account", "create", "shop/web")
 	s.tokenFile = s.newToken("shop/web", "main")
 	return s
 }
@@ -77,23 +77,8 @@ func (s shop) must(err error) {
 	}
 }
 
-// environ is that of an administrator's terminal.
-func (s shop) environ() []string {
-	return []string{"JETON_URL=" + s.url, "JETON_CACERT=" + s.caFile, "JETON_USER=elastic", "JETON_PASSWORD=" + nodetest.Password}
-}
-
-func (s shop) run(args ...string) programtest.Outcome {
-	var stdout, stderr testkit.Log
-	code := commandtest.Run(s.T, append([]string{"jeton"}, args...), strings.NewReader(""), &stdout, &stderr, s.environ())
-	return programtest.Outcome{Code: code, Stdout: stdout.String(), Stderr: stderr.String()}
-}
-
-// jeton runs a command that must succeed.
-func (s shop) jeton(args ...string) {
-	s.Helper()
-	if o := s.run(args...); o.Code != 0 {
-		s.Fatalf("jeton %s exits with %d: %s", args, o.Code, o.Stderr)
-	}
+func (s shop) admin() commandtest.Terminal {
+	return commandtest.Admin(s.T, s.url).With("JETON_CACERT=" + s.caFile)
 }
 
 func (s shop) put(path, body string) {
@@ -104,7 +89,7 @@ func (s shop) put(path, body string) {
 func (s shop) newToken(account, name string, flags ...string) (file string) {
 	s.Helper()
 	file = filepath.Join(s.TempDir(), name+".token")
-	s.jeton(append([]string{"token", "create", account, name, "--output-file", file}, flags...)...)
+	s.admin().Must(append([]string{"token", "create", account, name, "--output-file", file}, flags...)...)
 	return file
 }
 
@@ -148,13 +133,13 @@ func proxyArgs(args []string) []string {
 
 // start starts a proxy in the process of the test.
 func (s shop) start(args ...string) *commandtest.Server {
-	return commandtest.Start(s.T, s.environ(), proxyArgs(args)...)
+	return commandtest.Start(s.T, s.admin().Env, proxyArgs(args)...)
 }
 
 // command is a proxy with its own process.
 func (s shop) command(args ...string) *exec.Cmd {
 	cmd := programtest.Command(s.T, proxyArgs(args)...)
-	cmd.Env = append(cmd.Env, s.environ()...)
+	cmd.Env = append(cmd.Env, s.admin().Env...)
 	return cmd
 }
 
@@ -176,7 +161,7 @@ func (s shop) guarded(handler http.HandlerFunc, more string) (name, metrics stri
 	s.Helper()
 	address, admin := testkit.FreeAddress(s.T), testkit.FreeAddress(s.T)
 	name = s.record("http://"+address, more)
-	s.jeton("account", "create", name)
+	s.admin().Must("account", "create", name)
 	commandtest.Start(s.T, nil, "guard", name, "--url", s.url, "--token-file", s.newToken(name, "guard"),
 		"--listen", address, "--admin-listen", admin, "--upstream", s.serve(handler)).Ready()
 	return name, "http://" + admin + "/metrics"

@@ -35,7 +35,7 @@ func (s shop) need(program string) {
 // commandWithin is command, run by another one.
 func (s shop) commandWithin(within []string, args ...string) *exec.Cmd {
 	cmd := programtest.CommandWithin(s.T, within, proxyArgs(args)...)
-	cmd.Env = append(cmd.Env, s.environ()...)
+	cmd.Env = append(cmd.Env, s.admin().Env...)
 	return cmd
 }
 
@@ -62,7 +62,7 @@ func jobTokens(s shop) {
 	issuer, jwt := testissuer.Offline("https://token.actions.githubusercontent.com", "ES256"), filepath.Join(s.TempDir(), "jwt")
 	s.put("/_cluster/settings", `{"persistent":{"oauth.issuer":"`+audience+`"}}`)
 	s.put("/_jeton/issuer/github", `{"preset":"github","jwks":`+string(issuer.JWKS())+`}`)
-	s.jeton("trust", "create", "shop/web", "main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "ref=refs/heads/main")
+	s.admin().Must("trust", "create", "shop/web", "main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "ref=refs/heads/main")
 	testkit.WriteFile(s.T, jwt, issuer.Sign(issuer.GitHub(audience)))
 
 	tokens := make(chan string, 2)

@@ -60,6 +60,6 @@ func ownMistakes(s shop) {
 		"--to shop/none=URL":          {good + "=0", "shop/none=0", "--", "echo", "started"},
 		"http://orders.example would": {good + "=0", "shop/none=0", "--to", "shop/none=http://orders.example"},
 	} {
-		s.run(proxyArgs(append([]string{"--token-file", s.tokenFile}, args...))...).Expect(s.T, 1, "", want)
+		s.admin().Jeton(proxyArgs(append([]string{"--token-file", s.tokenFile}, args...))...).Expect(s.T, 1, "", want)
 	}
 }

@@ -20,10 +20,10 @@ func TestGuardsAndProxiesFollowACARotation(t *testing.T) {
 		s := newShop(t, "xpack.security.http.ssl.enabled=true", "xpack.security.authc.token.timeout=10s")
 		address, lines := testkit.FreeAddress(t), make(chan string, 1)
 		service := s.record("http://"+address, "")
-		s.jeton("account", "create", service)
+		s.admin().Must("account", "create", service)
 		renewable := []string{"--renewable", "--expires", "2m"}
 		guardToken, proxyToken := s.newToken(service, "guard", renewable...), s.newToken("shop/web", "proxy", renewable...)
-		guard := commandtest.Start(t, s.environ(), "guard", service, "--token-file", guardToken, "--listen", address,
+		guard := commandtest.Start(t, s.admin().Env, "guard", service, "--token-file", guardToken, "--listen", address,
 			"--upstream", s.serve(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path == "/stream" {
 					_ = http.NewResponseController(w).Flush()
@@ -44,8 +44,8 @@ func TestGuardsAndProxiesFollowACARotation(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		testkit.WriteFile(t, s.caFile, string(s.cluster.CACert()))
 		for _, rotate := range [][]string{{"ca", "rotate", "--prepare"}, {"ca", "rotate"}} {
-			s.jeton(rotate...)
-			testkit.WriteFile(t, s.caFile, s.run("node", "ca").Stdout)
+			s.admin().Must(rotate...)
+			testkit.WriteFile(t, s.caFile, s.admin().Jeton("node", "ca").Stdout)
 		}
 		s.cluster.Trust([]byte(s.read(s.caFile)))
 		time.Sleep(20 * time.Second)

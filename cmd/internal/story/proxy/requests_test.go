@@ -150,10 +150,10 @@ func rotation(s shop) {
 	s.tokenFile = s.newToken("shop/web", "rotated")
 	local := s.proxy(service)
 	s.get(local).want(http.StatusOK, "")
-	s.jeton("token", "rotate", "shop/web", "rotated", "--grace", "0", "--output-file", s.tokenFile)
+	s.admin().Must("token", "rotate", "shop/web", "rotated", "--grace", "0", "--output-file", s.tokenFile)
 	s.get(local).want(http.StatusOK, "", "Remote-User: shop/web")
 
-	s.jeton("token", "revoke", "shop/web", "rotated")
+	s.admin().Must("token", "revoke", "shop/web", "rotated")
 	s.get(local).want(http.StatusUnauthorized, "")
 }
 
@@ -176,7 +176,7 @@ func workload(s shop) {
 	issuer, file := testissuer.Offline("https://token.actions.githubusercontent.com", "ES256"), filepath.Join(s.TempDir(), "jwt")
 	s.put("/_cluster/settings", `{"persistent":{"oauth.issuer":"`+audience+`"}}`)
 	s.put("/_jeton/issuer/github", `{"preset":"github","jwks":`+string(issuer.JWKS())+`}`)
-	s.jeton("trust", "create", "shop/web", "main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "ref=refs/heads/main")
+	s.admin().Must("trust", "create", "shop/web", "main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "ref=refs/heads/main")
 	s.must(os.WriteFile(file, []byte("\ufeff"+issuer.Sign(issuer.GitHub(audience))+"\r\n"), 0o600))
 	service, _ := s.guarded(describe, "")
 	s.get(s.start(service+"=0", "--jwt-file", file).Ready()).want(http.StatusOK, "", "Remote-User: shop/web")

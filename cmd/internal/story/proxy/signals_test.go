@@ -18,7 +18,7 @@ func TestADuplicateSignalDoesNotCutAShutdownShort(t *testing.T) {
 	tell(t, onTheRealClock, map[string]func(shop){
 		"guard": func(s shop) {
 			name := s.record("http://"+testkit.FreeAddress(s.T), "")
-			s.jeton("account", "create", name)
+			s.admin().Must("account", "create", name)
 			p := programtest.NewProcess(s.T, "guard")
 			p.Run(programtest.Command(s.T, "guard", name, "--url", s.url, "--token-file", s.newToken(name, "guard"), "--listen", "0", "--upstream", s.serve(describe)))
 			s.stopWithDuplicates(p)

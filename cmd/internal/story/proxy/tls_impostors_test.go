@@ -63,7 +63,7 @@ func (s shop) withKeptCertificate(host string, handler http.HandlerFunc) (servic
 	certificate, err := guard.GetCertificate(new(tls.ClientHelloInfo))
 	s.must(err)
 	url = s.serveTLS(*certificate, handler)
-	s.jeton("service", "update", service, "--service-url", url)
+	s.admin().Must("service", "update", service, "--service-url", url)
 	return service, url
 }
 
@@ -130,7 +130,7 @@ func replacedRoot(s shop) {
 	service, url := s.withKeptCertificate("127.0.0.1", describe)
 	callers := s.callers(service, url, s.caFile)
 	allGet(delivered, callers...)
-	s.jeton("service", "rotate-roots", "--yes")
+	s.admin().Must("service", "rotate-roots", "--yes")
 	time.Sleep(3 * time.Second) // the tokens expire, but the connections stay open
 	allGet(wrongServer, callers...)
 }
@@ -146,7 +146,7 @@ func plainBeforeTLS(s shop) {
 	service, plain := s.record("https://orders.example", ""), s.serve(describe)
 	callers := []caller{s.viaProxy(service, "--to", service+"="+plain), s.viaGo(service, plain, s.caFile)}
 	allGet(delivered, callers...)
-	s.jeton("service", "update", service, "--tls", "auto")
+	s.admin().Must("service", "update", service, "--tls", "auto")
 	time.Sleep(7 * time.Second) // a login is due, and the first tokens are still valid
 	allGet("no token over http", callers...)
 }

@@ -32,7 +32,7 @@ const autoTLS = `,"tls":"auto"`
 // guardable creates a service and its account, and returns the file with a token for its guards.
 func (s shop) guardable(url, more string) (service, tokenFile string) {
 	service = s.record(url, more)
-	s.jeton("account", "create", service)
+	s.admin().Must("account", "create", service)
 	return service, s.newToken(service, "guard")
 }
 
@@ -167,9 +167,9 @@ func (c caller) openStream(kind string) (check func()) {
 
 // rotateRoots waits until the guard at the address has a certificate from the new root.
 func (s shop) rotateRoots(service, address string) {
-	s.jeton("service", "rotate-roots", "--yes")
+	s.admin().Must("service", "rotate-roots", "--yes")
 	file := s.TempDir() + "/root.crt"
-	testkit.WriteFile(s.T, file, s.run("service", "cert", service).Stdout)
+	testkit.WriteFile(s.T, file, s.admin().Jeton("service", "cert", service).Stdout)
 	config := s.trusting(file)
 	config.ServerName = "127.0.0.1"
 	testkit.Eventually(s.T, "the guard's new certificate", func() bool {
@@ -207,7 +207,7 @@ func otherAddress(s shop) {
 	allGet(delivered, s.viaProxy(service, "--to", service+"=https://"+address), s.viaGo(service, "https://"+address, s.caFile))
 
 	allGet("no token over http", s.viaGo(service, plain, s.caFile))
-	s.run("proxy", service+"=0", "--token-file", s.tokenFile, "--to", service+"="+plain, "--allow-plain-http").Expect(s.T, 1, "", "no token over http")
+	s.admin().Jeton("proxy", service+"=0", "--token-file", s.tokenFile, "--to", service+"="+plain, "--allow-plain-http").Expect(s.T, 1, "", "no token over http")
 }
 
 func tlsSetAndRemoved(s shop) {
@@ -216,7 +216,7 @@ func tlsSetAndRemoved(s shop) {
 	guard := s.guardAt(address, service, token, "--tls", "auto")
 	callers := s.callers(service, "https://"+address, own.CA)
 	allGet("'jeton service update --tls auto'", callers...)
-	s.jeton("service", "update", service, "--tls", "auto")
+	s.admin().Must("service", "update", service, "--tls", "auto")
 	time.Sleep(time.Second) // the pause after a login that has found nothing new
 	allGet(delivered, callers...)
 
@@ -235,7 +235,7 @@ func secondPort(s shop) {
 	proxy, program := s.viaProxy(service), s.viaGo(service, "http://"+first, s.caFile)
 	s.guardAt(second, service, token, "--tls", "auto")
 	allGet(delivered, proxy, program)
-	s.jeton("service", "update", service, "--service-url", "https://"+second, "--tls", "auto")
+	s.admin().Must("service", "update", service, "--service-url", "https://"+second, "--tls", "auto")
 	allGet(delivered, proxy, program)
 
 	old.Stop()
@@ -249,7 +249,7 @@ func samePort(s shop) {
 	address := testkit.FreeAddress(s.T)
 	service, token := s.guardable("http://"+address, "")
 	local := s.proxy(service)
-	s.jeton("service", "update", service, "--service-url", "https://"+address, "--tls", "auto")
+	s.admin().Must("service", "update", service, "--service-url", "https://"+address, "--tls", "auto")
 	s.guardAt(address, service, token, "--tls", "auto")
 	s.awaitStatus(local, http.StatusOK)
 }

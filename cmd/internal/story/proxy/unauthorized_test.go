@@ -50,7 +50,7 @@ func refusing() (http.HandlerFunc, *atomic.Int32) {
 func (s shop) withMiddleware(handler http.HandlerFunc) (name, url string) {
 	server := testkit.Server(s.T, nil)
 	name = s.record("http://"+server.Listener.Addr().String(), "")
-	s.jeton("account", "create", name)
+	s.admin().Must("account", "create", name)
 	jeton, err := client.New(client.Config{URL: s.url, Token: client.File(s.newToken(name, "guard")), Dialer: testkit.Machine(s.T)})
 	s.must(err)
 	guard, err := jeton.Guard(name, handler, client.GuardOptions{Clock: testkit.Machine(s.T).Clock})

@@ -55,15 +55,15 @@ func upstreamCA(s shop) {
 	server.StartTLS()
 	file, service := s.caOf(server), s.record(server.URL, "")
 	right, wrong := s.read(file), string(s.cluster.CACert())
-	s.jeton("account", "create", service)
+	s.admin().Must("account", "create", service)
 	guard := []string{"guard", service, "--token-file", s.newToken(service, "guard"), "--listen", "0", "--upstream", server.URL}
 	bearer := "Bearer " + s.read(s.tokenFile)
 
 	for _, args := range [][]string{guard, proxyArgs([]string{service + "=0", "--token-file", s.tokenFile})} {
-		s.run(append(args, "--upstream-cacert", s.tokenFile)...).Expect(s.T, 1, "", "contains no PEM certificate")
+		s.admin().Jeton(append(args, "--upstream-cacert", s.tokenFile)...).Expect(s.T, 1, "", "contains no PEM certificate")
 
 		testkit.WriteFile(s.T, file, wrong)
-		process := commandtest.Start(s.T, s.environ()[:1], append(args, "--upstream-cacert", file)...)
+		process := commandtest.Start(s.T, s.admin().Env[:1], append(args, "--upstream-cacert", file)...)
 		url := process.Ready()
 		s.awaitStatus(url, http.StatusBadGateway, "Authorization", bearer)
 		process.WaitLogged("--upstream-cacert")

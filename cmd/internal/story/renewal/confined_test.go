@@ -64,7 +64,7 @@ func TestAConfinedTokenIsUselessAnywhereElse(t *testing.T) {
 			testkit.Case(t, name, func(t *testing.T) {
 				form.Set("service", "shop/orders")
 				issued := post("/oauth2/token", form, "")
-				wantIn(t, issued.Body, `"service":"shop/orders","service_url":"https://orders.example"`)
+				testkit.WantIn(t, issued.Body, `"service":"shop/orders","service_url":"https://orders.example"`)
 				value, _ := issued.JSON(t)["access_token"].(string)
 				get := func(path string) nodetest.Answer {
 					return w.node.Do(http.MethodGet, path, "", nodetest.Bearer(value), nodetest.Header("X-Key", value))
@@ -98,11 +98,11 @@ func TestAConfinedTokenIsUselessAnywhereElse(t *testing.T) {
 						return nil
 					})
 				}
-				wantIn(t, w.node.Do(http.MethodGet, "/_console/accounts", "", nodetest.Header("Authorization", ""), nodetest.Header("Cookie", "jeton_session="+value)).Body, "Sign in to Jeton")
+				testkit.WantIn(t, w.node.Do(http.MethodGet, "/_console/accounts", "", nodetest.Header("Authorization", ""), nodetest.Header("Cookie", "jeton_session="+value)).Body, "Sign in to Jeton")
 				story.WantStatus(t, http.StatusUnauthorized, post("/oauth2/token", url.Values{"grant_type": {"client_credentials"}}, "Bearer "+value), "a login with it")
 
 				for account, active := range map[string]bool{"shop/orders": true, "shop/other": false, "shop/web": true} { // shop/web is an administrator
-					wantIn(t, post("/oauth2/introspect", url.Values{"token": {value}}, "Bearer "+secrets[account]).Body, fmt.Sprintf(`"active":%t`, active))
+					testkit.WantIn(t, post("/oauth2/introspect", url.Values{"token": {value}}, "Bearer "+secrets[account]).Body, fmt.Sprintf(`"active":%t`, active))
 				}
 				post("/oauth2/revoke", url.Values{"token": {value}}, "Bearer "+secrets["shop/web"])
 				story.WantStatus(t, http.StatusUnauthorized, get("/_jeton/check/shop/orders/"), "the revoked token")

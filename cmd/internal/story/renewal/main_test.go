@@ -2,9 +2,7 @@
 package renewal
 
 import (
-	"bytes"
 	"net/http"
-	"strings"
 	"testing"
 	"time"
 
@@ -35,22 +33,4 @@ func newWorld(t *testing.T, nodes int) world {
 	return w
 }
 
-// jeton runs a command as the administrator, and returns all that it has printed.
-func (w world) jeton(t *testing.T, wantCode int, args ...string) string {
-	t.Helper()
-	var out bytes.Buffer
-	environ := []string{"JETON_URL=" + w.node.URL(), "JETON_USER=elastic", "JETON_PASSWORD=" + w.Password}
-	if code := commandtest.Run(t, append([]string{"jeton"}, args...), strings.NewReader(""), &out, &out, environ); code != wantCode {
-		t.Fatalf("jeton %s exited with %d, want %d: %s", args, code, wantCode, &out)
-	}
-	return out.String()
-}
-
-func wantIn(t *testing.T, text string, parts ...string) {
-	t.Helper()
-	for _, part := range parts {
-		if !strings.Contains(text, part) {
-			t.Errorf("%q is not in %s", part, text)
-		}
-	}
-}
+func (w world) admin(t *testing.T) commandtest.Terminal { return commandtest.Admin(t, w.node.URL()) }

@@ -44,7 +44,7 @@ func TestRenewableTokens(t *testing.T) {
 // renewable creates a token in a directory of its own.
 func (w world) renewable(t *testing.T, account, name string) (path, value string) {
 	path = filepath.Join(t.TempDir(), "token")
-	w.jeton(t, 0, "token", "create", account, name, "--expires", lifetime, "--renewable", "--output-file", path)
+	w.admin(t).Must("token", "create", account, name, "--expires", lifetime, "--renewable", "--output-file", path)
 	return path, valueIn(t, path)
 }
 
@@ -86,14 +86,14 @@ func replacesItself(t *testing.T, w world) {
 	link := filepath.Join(t.TempDir(), "link")
 	testkit.WriteFile(t, path, "# for the shop\r\n"+old+"\r\n")
 	must(t, os.Chmod(path, 0o440), os.Symlink(path, link))
-	wantIn(t, w.jeton(t, 0, "token", "renew", "--file", link), "is not due")
+	testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", link), "is not due")
 	story.WantStatus(t, http.StatusConflict, w.renewTo(old, token.NewSecret()), "an early renewal")
-	wantIn(t, w.jeton(t, 0, "token", "list", "shop/web"), "(renewable)")
+	testkit.WantIn(t, w.admin(t).Expect(0, "token", "list", "shop/web"), "(renewable)")
 
 	w.awaitDue(t, old)
 	var timers sync.WaitGroup
 	for _, file := range []string{link, path, link} {
-		timers.Go(func() { w.jeton(t, 0, "token", "renew", "--file", file) })
+		timers.Go(func() { w.admin(t).Must("token", "renew", "--file", file) })
 	}
 	timers.Wait()
 	renewed := strings.TrimSuffix(strings.TrimPrefix(testkit.ReadFile(t, path), "# for the shop\r\n"), "\r\n")
@@ -105,9 +105,9 @@ func replacesItself(t *testing.T, w world) {
 	}
 	wantAlone(t, path, previousOf(path))
 	testkit.Eventually(t, "the warning about the old value", func() bool {
-		return w.works(old) && strings.Contains(w.jeton(t, 0, "token", "list", "shop/web"), "the previous secret of shop/web/plain is still in use")
+		return w.works(old) && strings.Contains(w.admin(t).Expect(0, "token", "list", "shop/web"), "the previous secret of shop/web/plain is still in use")
 	})
-	if list := w.jeton(t, 0, "token", "list", "shop/web"); strings.Contains(list, "plain has two holders") {
+	if list := w.admin(t).Expect(0, "token", "list", "shop/web"); strings.Contains(list, "plain has two holders") {
 		t.Error(list)
 	}
 	testkit.Eventually(t, "the old value expires", func() bool { return !w.works(old) })
@@ -119,15 +119,15 @@ func renewsInQuotes(t *testing.T, w world) {
 	testkit.WriteFile(t, path, "JETON_TOKEN="+old+"\n")
 	for _, command := range []string{"whoami --token-file", "token renew --file", "login shop/web --token-file",
 		"guard shop/web --listen 0 --token-file", "proxy shop/orders=0 --account shop/web --token-file"} {
-		if out := w.jeton(t, 1, append(strings.Fields(command), path)...); !strings.Contains(out, `begins with "JETON_TOKEN="`) || strings.Contains(out, old) {
+		if out := w.admin(t).Expect(1, append(strings.Fields(command), path)...); !strings.Contains(out, `begins with "JETON_TOKEN="`) || strings.Contains(out, old) {
 			t.Errorf("%s: %s", command, out)
 		}
 	}
 	testkit.WriteFile(t, path, "# for the shop\n\""+old+"\"\n")
-	wantIn(t, w.jeton(t, 0, "whoami", "--token-file", path), "shop/web")
-	wantIn(t, w.jeton(t, 0, "token", "inspect", "--value-file", path), "quoted")
+	testkit.WantIn(t, w.admin(t).Expect(0, "whoami", "--token-file", path), "shop/web")
+	testkit.WantIn(t, w.admin(t).Expect(0, "token", "inspect", "--value-file", path), "quoted")
 	w.awaitDue(t, old)
-	wantIn(t, w.jeton(t, 0, "token", "renew", "--file", path), "renewed")
+	testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", path), "renewed")
 	if parts := strings.Split(valueIn(t, path), `"`); len(parts) != 3 || parts[1] == old || !w.works(parts[1]) {
 		t.Error("the quotes must surround a new value that works")
 	}
@@ -140,15 +140,15 @@ func twoHolders(t *testing.T, w world) {
 	w.awaitDue(t, old)
 	bearer, _ := token.ParseBearer(old)
 	story.WantStatus(t, http.StatusBadRequest, w.renewTo(old, bearer.Secret), "a renewal to the same secret")
-	wantIn(t, w.jeton(t, 0, "token", "renew", "--file", path), "renewed shop/web/copied")
-	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", copied), "another holder")
+	testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", path), "renewed shop/web/copied")
+	testkit.WantIn(t, w.admin(t).Expect(1, "token", "renew", "--file", copied), "another holder")
 	if !w.works(old) || !w.works(valueIn(t, path)) || valueIn(t, copied) != old {
 		t.Error("a second holder must change nothing")
 	}
-	wantIn(t, w.jeton(t, 0, "token", "inspect", "--value-file", copied), "this secret was renewed from 127.0.0.1:")
-	status := w.jeton(t, 0, "status")
-	wantIn(t, status, "shop/web/copied has two holders: it was renewed from 127.0.0.1:", "second renewal from 127.0.0.1:")
-	if strings.Contains(status+w.jeton(t, 0, "token", "list", "shop/web"), "the previous secret of shop/web/copied") {
+	testkit.WantIn(t, w.admin(t).Expect(0, "token", "inspect", "--value-file", copied), "this secret was renewed from 127.0.0.1:")
+	status := w.admin(t).Expect(0, "status")
+	testkit.WantIn(t, status, "shop/web/copied has two holders: it was renewed from 127.0.0.1:", "second renewal from 127.0.0.1:")
+	if strings.Contains(status+w.admin(t).Expect(0, "token", "list", "shop/web"), "the previous secret of shop/web/copied") {
 		t.Error("the second holder is to be given the new value")
 	}
 	story.InAudit(w.Cluster, t, w.node, "report_second_holder", `"renewed_from":"127.0.0.1:`, `"refused_from":"127.0.0.1:`)
@@ -157,7 +157,7 @@ func twoHolders(t *testing.T, w world) {
 	}
 	testkit.Eventually(t, "the metric", alerts)
 
-	w.jeton(t, 0, "token", "rotate", "shop/web", "copied", "--grace", "0", "--expires", "1h")
+	w.admin(t).Must("token", "rotate", "shop/web", "copied", "--grace", "0", "--expires", "1h")
 	testkit.Eventually(t, "the rotation ends the alert", func() bool { return !alerts() })
 }
 
@@ -165,12 +165,12 @@ func afterARotation(t *testing.T, w world) {
 	path, old := w.renewable(t, "shop/web", "rotated")
 	w.awaitDue(t, old)
 	fresh := filepath.Join(t.TempDir(), "token")
-	w.jeton(t, 0, "token", "rotate", "shop/web", "rotated", "--output-file", fresh)
+	w.admin(t).Must("token", "rotate", "shop/web", "rotated", "--output-file", fresh)
 	story.WantStatus(t, http.StatusForbidden, w.renewTo(old, token.NewSecret()), "the old value's renewal")
-	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", path), "was rotated")
-	wantIn(t, w.jeton(t, 0, "token", "renew", "--file", fresh), "is not due")
-	w.jeton(t, 0, "token", "rotate", "shop/web", "rotated", "--renewable=false", "--output-file", fresh)
-	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", fresh), "not a renewable")
+	testkit.WantIn(t, w.admin(t).Expect(1, "token", "renew", "--file", path), "was rotated")
+	testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", fresh), "is not due")
+	w.admin(t).Must("token", "rotate", "shop/web", "rotated", "--renewable=false", "--output-file", fresh)
+	testkit.WantIn(t, w.admin(t).Expect(1, "token", "renew", "--file", fresh), "not a renewable")
 }
 
 // A failed attempt leaves the same files as a process that is killed at that moment.
@@ -195,26 +195,26 @@ func survivesCrashes(t *testing.T, w world) {
 	crashes := map[string]func(path, next string){
 		"while-saving": func(_, next string) { testkit.WriteFile(t, next, "") },
 		"request-lost": func(path, _ string) {
-			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesRequest)
+			w.admin(t).Expect(1, "token", "renew", "--file", path, "--url", losesRequest)
 		},
 		"response-lost": func(path, next string) {
-			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
+			w.admin(t).Expect(1, "token", "renew", "--file", path, "--url", losesResponse)
 			saved, _ := token.ParseBearer(strings.Split(testkit.ReadFile(t, next), "\n")[1])
 			story.WantStatus(t, http.StatusOK, w.renewTo(valueIn(t, path), saved.Secret), "the same request again")
 		},
 		"down-until-expiry": func(path, _ string) {
-			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
+			w.admin(t).Expect(1, "token", "renew", "--file", path, "--url", losesResponse)
 			testkit.Eventually(t, "the old value expires", func() bool { return !w.works(valueIn(t, path)) })
 		},
 		"before-cleaning-up": func(path, next string) {
-			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
+			w.admin(t).Expect(1, "token", "renew", "--file", path, "--url", losesResponse)
 			testkit.WriteFile(t, path, strings.Split(testkit.ReadFile(t, next), "\n")[1])
 		},
 		"rotated-meanwhile": func(path, _ string) {
-			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
-			w.jeton(t, 0, "token", "rotate", "shop/other", "rotated-meanwhile", "--expires", "1h", "--output-file", path)
+			w.admin(t).Expect(1, "token", "renew", "--file", path, "--url", losesResponse)
+			w.admin(t).Must("token", "rotate", "shop/other", "rotated-meanwhile", "--expires", "1h", "--output-file", path)
 			delivered := valueIn(t, path)
-			if w.jeton(t, 0, "token", "renew", "--file", path); valueIn(t, path) != delivered {
+			if w.admin(t).Must("token", "renew", "--file", path); valueIn(t, path) != delivered {
 				t.Error("a value from before the rotation has come back")
 			}
 		},
@@ -225,7 +225,7 @@ func survivesCrashes(t *testing.T, w world) {
 			path, old := w.renewable(t, "shop/other", name)
 			w.awaitDue(t, old)
 			crash(path, filepath.Join(filepath.Dir(path), ".token.next"))
-			w.jeton(t, 0, "token", "renew", "--file", path)
+			w.admin(t).Must("token", "renew", "--file", path)
 			if value := valueIn(t, path); value == old || !w.works(value) {
 				t.Errorf("%s: the file has no new value that works", name)
 			}
@@ -237,7 +237,7 @@ func survivesCrashes(t *testing.T, w world) {
 		})
 	}
 	all.Wait()
-	if list := w.jeton(t, 0, "token", "list", "shop/other"); strings.Contains(list, "two holders") {
+	if list := w.admin(t).Expect(0, "token", "list", "shop/other"); strings.Contains(list, "two holders") {
 		t.Error(list)
 	}
 }
@@ -247,9 +247,9 @@ func asksOnlyIfItCanReplace(t *testing.T, w world) {
 	next := filepath.Join(filepath.Dir(path), ".token.next")
 	must(t, os.Mkdir(next, 0o700)) // stops root too
 	w.awaitDue(t, old)
-	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", path), "cannot be replaced")
+	testkit.WantIn(t, w.admin(t).Expect(1, "token", "renew", "--file", path), "cannot be replaced")
 	must(t, os.Remove(next))
-	wantIn(t, w.jeton(t, 0, "token", "renew", "--file", path), "renewed")
+	testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", path), "renewed")
 }
 
 func guardRenews(t *testing.T, w world) {
@@ -276,29 +276,29 @@ func guardRenews(t *testing.T, w world) {
 func expires(t *testing.T, w world) {
 	path, old := w.renewable(t, "shop/web", "late")
 	testkit.Eventually(t, "the value expires", func() bool { return !w.works(old) })
-	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", path), "jeton token rotate")
-	wantIn(t, w.jeton(t, 0, "token", "inspect", "--value-file", path), "because it has expired")
-	w.jeton(t, 0, "token", "rotate", "shop/web", "late", "--output-file", path)
-	if wantIn(t, w.jeton(t, 0, "token", "renew", "--file", path), "is not due"); w.works(old) {
+	testkit.WantIn(t, w.admin(t).Expect(1, "token", "renew", "--file", path), "jeton token rotate")
+	testkit.WantIn(t, w.admin(t).Expect(0, "token", "inspect", "--value-file", path), "because it has expired")
+	w.admin(t).Must("token", "rotate", "shop/web", "late", "--output-file", path)
+	if testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", path), "is not due"); w.works(old) {
 		t.Error("the expired value works again")
 	}
 }
 
 func refusesBadInput(t *testing.T, w world) {
-	wantIn(t, w.jeton(t, 1, "token", "create", "shop/web", "eternal", "--renewable"), "must expire")
+	testkit.WantIn(t, w.admin(t).Expect(1, "token", "create", "shop/web", "eternal", "--renewable"), "must expire")
 	path, value := w.renewable(t, "shop/web", "bad")
 	story.WantStatus(t, http.StatusBadRequest, w.node.Do(http.MethodPost, renewalPath, `{"hash":"{MD5}1B2M2Y8AsgTpgAmY7PhCfg=="}`, nodetest.Bearer(value)), "a weak hash")
 	access, _ := story.Form(t, w.node, "/oauth2/token", nodetest.Bearer(value), "grant_type", "client_credentials").JSON(t)["access_token"].(string)
 	story.WantStatus(t, http.StatusForbidden, w.renewTo(access, token.NewSecret()), "an access token's renewal")
 	testkit.WriteFile(t, path, "something else")
-	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", path), "does not contain a service token")
+	testkit.WantIn(t, w.admin(t).Expect(1, "token", "renew", "--file", path), "does not contain a service token")
 }
 
 func TestARestoredTokenRenewsWithinTheLongestLifetime(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		path := filepath.Join(t.TempDir(), "token")
-		w.jeton(t, 0, "token", "create", "shop/web", "t", "--expires", "30d", "--renewable", "--output-file", path)
+		w.admin(t).Must("token", "create", "shop/web", "t", "--expires", "30d", "--renewable", "--output-file", path)
 		other := newWorld(t, 1)
 		story.Must(t, other.node, http.MethodPost, story.RestorePath, story.SavedBackup(t, w.node))
 		dueInDays := func(w world) float64 {
@@ -308,11 +308,11 @@ func TestARestoredTokenRenewsWithinTheLongestLifetime(t *testing.T) {
 		if days := dueInDays(other); days != 15 {
 			t.Errorf("the restored token is due in %v days", days)
 		}
-		if status := w.jeton(t, 0, "status"); strings.Contains(status, "shop/web/t") {
+		if status := w.admin(t).Expect(0, "status"); strings.Contains(status, "shop/web/t") {
 			t.Errorf("a token that renews itself needs no attention: %s", status)
 		}
 		// The next value lasts ten days, and must not be due before this one has expired.
-		w.jeton(t, 0, "settings", "set", "service_token.max_lifetime=10d")
+		w.admin(t).Must("settings", "set", "service_token.max_lifetime=10d")
 		if days := dueInDays(w); days != 25 {
 			t.Errorf("with a lower limit, the token is due in %v days", days)
 		}

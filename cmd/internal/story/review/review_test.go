@@ -58,12 +58,8 @@ func (c company) put(t *testing.T, path, body string) nodetest.Answer {
 // jeton runs a command as oncall.
 func (c company) jeton(t *testing.T, line string) (stdout, stderr string) {
 	t.Helper()
-	var out, errs strings.Builder
-	env := []string{"JETON_URL=" + c.node.URL(), "JETON_USER=oncall", "JETON_PASSWORD=a-long-password"}
-	if code := commandtest.Run(t, strings.Fields("jeton "+line), strings.NewReader(""), &out, &errs, env); code != 0 {
-		t.Fatalf("jeton %s exits with %d: %s", line, code, &errs)
-	}
-	return out.String(), errs.String()
+	o := commandtest.Admin(t, c.node.URL()).As("oncall", "a-long-password").Succeeds(line)
+	return o.Stdout, o.Stderr
 }
 
 // hasRow expects a row with these values, each of which is COLUMN=VALUE.

@@ -43,45 +43,45 @@ func TestALocalUserSignsInWithoutProviderOrConsole(t *testing.T) {
 		story.Must(t, n, http.MethodPut, "/_security/user/kim", `{"password":"kim's password","roles":["superuser"]}`)
 		kim, b := newLaptop(t, server.URL), signintest.NewProvider(t).NewBrowser(t, public, n)
 
-		kim.start(t, "login").ends(t, 64, "no code was pasted")
-		kim.start(t, "login", "--role", "x").ends(t, 64, "--role needs an account")
-		kim.start(t, "login", "apps/ci", "--no-browser").ends(t, 64, "leave out the account")
+		kim.Begin("login").Ends(64, "no code was pasted")
+		kim.Begin("login", "--role", "x").Ends(64, "--role needs an account")
+		kim.Begin("login", "apps/ci", "--no-browser").Ends(64, "leave out the account")
 
-		login := kim.with("BROWSER=no-such-browser").start(t, "login", "-o", "json")
-		address := login.address(t)
+		login := kim.with("BROWSER=no-such-browser").Begin("login", "-o", "json")
+		address := login.Address()
 		if page := b.Open(address); page.Status != http.StatusOK || strings.Contains(page.Text(), "Sign in with") {
 			t.Errorf("%d %s", page.Status, page.Text())
 		}
-		wantIn(t, b.Open(public+"/_jeton/login/static/1/console.css").Header.Get("Content-Type"), "text/css")
-		wantIn(t, b.Submit(address, url.Values{"username": {"kim"}, "password": {"guess"}}).Text(), "The username or the password is wrong.")
-		login.paste(t, b.Submit(address, url.Values{"username": {"kim"}, "password": {"kim's password"}}).Code(t))
-		login.ends(t, 0, "cannot open a browser", `"kim"`, `"expiration"`)
-		kim.start(t, "user", "list").ends(t, 0, "kim")
+		testkit.WantIn(t, b.Open(public+"/_jeton/login/static/1/console.css").Header.Get("Content-Type"), "text/css")
+		testkit.WantIn(t, b.Submit(address, url.Values{"username": {"kim"}, "password": {"guess"}}).Text(), "The username or the password is wrong.")
+		login.Paste(b.Submit(address, url.Values{"username": {"kim"}, "password": {"kim's password"}}).Code(t))
+		login.Ends(0, "cannot open a browser", `"kim"`, `"expiration"`)
+		kim.Begin("user", "list").Ends(0, "kim")
 
 		port.tokens.Store(0)
-		kim.with("JETON_USER=kim", "JETON_PASSWORD=guess").start(t, "user", "list").ends(t, 1, "check the credentials")
-		kim.start(t, "user", "list", "--user", "elastic").ends(t, 64, "password of elastic is missing")
-		kim.start(t, "proxy", "shop/orders=1", "--account", "shop/web").ends(t, 64, "token")
-		kim.start(t, "guard", "shop/orders", "--listen", testkit.FreeAddress(t), "--upstream", server.URL).ends(t, 64, "token")
-		kim.start(t, "token", "renew").ends(t, 64, "file")
+		kim.with("JETON_USER=kim", "JETON_PASSWORD=guess").Begin("user", "list").Ends(1, "check the credentials")
+		kim.Begin("user", "list", "--user", "elastic").Ends(64, "password of elastic is missing")
+		kim.Begin("proxy", "shop/orders=1", "--account", "shop/web").Ends(64, "token")
+		kim.Begin("guard", "shop/orders", "--listen", testkit.FreeAddress(t), "--upstream", server.URL).Ends(64, "token")
+		kim.Begin("token", "renew").Ends(64, "file")
 		port.to(nodetest.Start(t, 1).Nodes[0].URL())
-		kim.start(t, "user", "list").ends(t, 1, "a different cluster", "jeton login")
-		kim.start(t, "health", "--wait-for-status", "green").ends(t, 1, "a different cluster")
+		kim.Begin("user", "list").Ends(1, "a different cluster", "jeton login")
+		kim.Begin("health", "--wait-for-status", "green").Ends(1, "a different cluster")
 		if sent := port.tokens.Load(); sent != 0 {
 			t.Errorf("the token was sent %d times", sent)
 		}
 
 		port.to("http://" + testkit.FreeAddress(t)) // her node restarts
 		port.requests.Store(0)
-		waiting := kim.start(t, "health", "--wait-for-status", "green")
-		testkit.Eventually(t, "jeton health asks again", func() bool { return port.requests.Load() > 1 || len(waiting.code) > 0 })
+		waiting := kim.Begin("health", "--wait-for-status", "green")
+		testkit.Eventually(t, "jeton health asks again", func() bool { return port.requests.Load() > 1 || waiting.HasEnded() })
 		port.to(n.URL())
-		waiting.ends(t, 0, "green")
+		waiting.Ends(0, "green")
 
 		copied := nodetest.Bearer(kim.storedToken(t))
 		story.Must(t, n, http.MethodPut, "/_security/user/kim/_disable", "")
-		kim.start(t, "user", "list").ends(t, 1, "has ended, or you were disabled", "jeton login")
-		kim.start(t, "logout").ends(t, 0, "Signed out")
+		kim.Begin("user", "list").Ends(1, "has ended, or you were disabled", "jeton login")
+		kim.Begin("logout").Ends(0, "Signed out")
 		story.Must(t, n, http.MethodPut, "/_security/user/kim/_enable", "")
 		story.WantStatus(t, http.StatusUnauthorized, n.Do(http.MethodGet, story.WhoAmI, "", copied), "a copy of her session, once she is enabled again")
 		if kim.storedToken(t) != "" {
@@ -104,7 +104,7 @@ func TestLoginAdvisesToUpgradeAnEarlierRelease(t *testing.T) {
 				w.WriteHeader(response.status)
 				_, _ = w.Write([]byte(response.body))
 			}))
-			newLaptop(t, old.URL).start(t, "login").ends(t, 1, want)
+			newLaptop(t, old.URL).Begin("login").Ends(1, want)
 		}
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/signintest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
@@ -68,7 +69,7 @@ func wantRefused(t *testing.T, b *signintest.Browser, page signintest.Page, stat
 	if page.Status != status || b.Cookie("/_console/", "jeton_session") != "" {
 		t.Errorf("status %d, want %d and no session", page.Status, status)
 	}
-	wantIn(t, page.Text(), append(parts, "You are not signed in")...)
+	testkit.WantIn(t, page.Text(), append(parts, "You are not signed in")...)
 }
 
 func (c company) admin(t *testing.T) laptop {
@@ -86,7 +87,7 @@ func TestPeopleSignInWhileEachRequestGoesToAnotherNode(t *testing.T) {
 		})
 		b := c.browser(t)
 		wantRefused(t, b, signIn(t, b), http.StatusConflict, "jeton settings set oauth.issuer=")
-		c.admin(t).start(t, "status").ends(t, 0, "until oauth.issuer is")
+		c.admin(t).Begin("status").Ends(0, "until oauth.issuer is")
 
 		story.Must(t, c.Nodes[0], http.MethodPut, "/_cluster/settings", `{"persistent":{"oauth.issuer":"`+public+`"}}`)
 		story.Must(t, c.Nodes[0], http.MethodPut, "/_security/role_mapping/platform", `{"enabled":true,"roles":["superuser"],"rules":{"field":{"groups":"platform"}}}`)
@@ -137,7 +138,7 @@ func (c company) wantUnlogged(t *testing.T, secrets ...string) {
 func (c company) inTheConsole(t *testing.T) {
 	b := c.browser(t)
 	callback := untilCallback(t, b)
-	wantIn(t, callback, public+"/_jeton/login/callback?")
+	testkit.WantIn(t, callback, public+"/_jeton/login/callback?")
 
 	// Somebody who gets the address cannot use it, and does not spend its code.
 	other := c.browser(t)
@@ -148,9 +149,9 @@ func (c company) inTheConsole(t *testing.T) {
 	if page.Request.URL.Path != "/_console/tokens" {
 		t.Errorf("arrived at %s", page.Request.URL)
 	}
-	wantIn(t, page.Text(), "ann@example.com", "Sign out")
+	testkit.WantIn(t, page.Text(), "ann@example.com", "Sign out")
 
-	wantIn(t, b.Open(callback).Text(), "already finished")
+	testkit.WantIn(t, b.Open(callback).Text(), "already finished")
 	other.Jar.SetCookies(must(url.Parse(public)), []*http.Cookie{attempt})
 	wantRefused(t, other, other.Open(callback), http.StatusForbidden, "works only once")
 	c.wantUnlogged(t, must(url.Parse(callback)).Query().Get("code"), b.Cookie("/_console/", "jeton_session"), testissuer.ClientSecret)
@@ -175,46 +176,46 @@ func (l laptop) storedToken(t *testing.T) string {
 
 func (c company) onTheCommandLine(t *testing.T) {
 	ann, b := newLaptop(t, c.Nodes[0].URL()+","+c.Nodes[1].URL()).with("BROWSER=true"), c.browser(t)
-	login := ann.start(t, "login")
-	loopback := b.Open(b.Open(login.address(t)).ProviderLink(t)).Refresh(t)
+	login := ann.Begin("login")
+	loopback := b.Open(b.Open(login.Address()).ProviderLink(t)).Refresh(t)
 	if page := b.Open(strings.Replace(loopback, "state=", "state=x", 1)); page.Status != http.StatusBadRequest {
 		t.Errorf("with another state: %d", page.Status)
 	}
-	wantIn(t, b.Open(loopback).Text(), "You are signed in")
-	out := login.ends(t, 0, "the page says why", "Ctrl-C", "Signed in to", "ann@example.com")
+	testkit.WantIn(t, b.Open(loopback).Text(), "You are signed in")
+	out := login.Ends(0, "the page says why", "Ctrl-C", "Signed in to", "ann@example.com")
 	token := ann.storedToken(t)
 	if strings.Contains(out, token) || b.Cookie("/_console/", "jeton_session") != "" {
 		t.Errorf("the token was printed, or the browser has a session: %s", out)
 	}
-	ann.start(t, "user", "list").ends(t, 0, "elastic")
-	ann.start(t, "user", "list", "--url", c.Nodes[1].URL()).ends(t, 0, "elastic")
-	ann.start(t, "user", "list", "--url", c.Nodes[1].URL()+","+c.Nodes[2].URL()).ends(t, 1, "stored sign-in is for other addresses", "jeton login --url")
+	ann.Begin("user", "list").Ends(0, "elastic")
+	ann.Begin("user", "list", "--url", c.Nodes[1].URL()).Ends(0, "elastic")
+	ann.Begin("user", "list", "--url", c.Nodes[1].URL()+","+c.Nodes[2].URL()).Ends(1, "stored sign-in is for other addresses", "jeton login --url")
 
-	ann.start(t, "logout", "--url", c.Nodes[2].URL()+","+c.Nodes[0].URL()+","+c.Nodes[1].URL()).ends(t, 0, "Signed out")
+	ann.Begin("logout", "--url", c.Nodes[2].URL()+","+c.Nodes[0].URL()+","+c.Nodes[1].URL()).Ends(0, "Signed out")
 	for _, n := range c.Nodes {
 		story.WantStatus(t, http.StatusUnauthorized, n.Do(http.MethodGet, "/_security/_authenticate", "", nodetest.Bearer(token)), "after the logout")
 	}
 	if ann.storedToken(t) != "" {
 		t.Error("the token is still stored")
 	}
-	ann.start(t, "logout").ends(t, 0, "not signed in")
+	ann.Begin("logout").Ends(0, "not signed in")
 	c.wantUnlogged(t, token, must(url.Parse(loopback)).Query().Get("code"))
 }
 
 func (c company) withAPastedCode(t *testing.T) {
 	ann, b := newLaptop(t, c.Nodes[2].URL()), c.browser(t)
-	codeFor := func(login *command) string {
-		page := b.Open(b.Open(login.address(t)).ProviderLink(t))
-		wantIn(t, page.Text(), "Do not give this code to anybody")
+	codeFor := func(login *commandtest.Dialog) string {
+		page := b.Open(b.Open(login.Address()).ProviderLink(t))
+		testkit.WantIn(t, page.Text(), "Do not give this code to anybody")
 		return page.Code(t)
 	}
 	// A code is useless to a command that has not asked for it.
-	first, second := ann.start(t, "login"), ann.start(t, "login", "--no-browser")
-	second.address(t)
-	second.paste(t, codeFor(first))
-	second.ends(t, 1, "cannot sign in")
-	first.paste(t, codeFor(first))
-	first.ends(t, 0, "ann@example.com")
+	first, second := ann.Begin("login"), ann.Begin("login", "--no-browser")
+	second.Address()
+	second.Paste(codeFor(first))
+	second.Ends(1, "cannot sign in")
+	first.Paste(codeFor(first))
+	first.Ends(0, "ann@example.com")
 
 	verifier := oauth2.GenerateVerifier()
 	code := b.Open(public + "/_jeton/login/start?challenge=" + oauth2.S256ChallengeFromVerifier(verifier)).Code(t)
@@ -230,9 +231,9 @@ func (c company) noSessionIsLeft(t *testing.T) {
 	c.asPerson("7", "dee@example.com", "interns")
 	dee, b := newLaptop(t, c.Nodes[1].URL()), c.browser(t)
 	login := func() nodetest.Option {
-		command := dee.start(t, "login")
-		command.paste(t, b.Open(b.Open(command.address(t)).ProviderLink(t)).Code(t))
-		command.ends(t, 0)
+		command := dee.Begin("login")
+		command.Paste(b.Open(b.Open(command.Address()).ProviderLink(t)).Code(t))
+		command.Ends(0)
 		return nodetest.Bearer(dee.storedToken(t))
 	}
 	first, second := login(), login()
@@ -240,7 +241,7 @@ func (c company) noSessionIsLeft(t *testing.T) {
 	story.Must(t, c.Nodes[2], http.MethodGet, story.WhoAmI, "", second)
 
 	story.Must(t, c.Nodes[0], http.MethodDelete, mapping, "")
-	dee.start(t, "logout").ends(t, 0, "Signed out")
+	dee.Begin("logout").Ends(0, "Signed out")
 	story.Must(t, c.Nodes[0], http.MethodPut, mapping, rules)
 	story.WantStatus(t, http.StatusUnauthorized, c.Nodes[2].Do(http.MethodGet, story.WhoAmI, "", second), "a copy, once the mapping is back")
 	story.WantStatus(t, http.StatusUnauthorized, c.Nodes[2].Do(http.MethodPost, "/_jeton/logout", "", second), "a second logout")
@@ -254,7 +255,7 @@ func (c company) refusals(t *testing.T) {
 
 	c.asPerson("3", "cy@example.com", "platform")
 	signIn(t, c.browser(t)).Refresh(t)
-	c.admin(t).start(t, "user", "disable", "cy@example.com").ends(t, 0)
+	c.admin(t).Begin("user", "disable", "cy@example.com").Ends(0)
 	wantRefused(t, b, signIn(t, b), http.StatusForbidden, "disabled", "jeton user enable")
 
 	const script = "<script>alert(1)</script>"
@@ -311,7 +312,7 @@ func (c company) newSecret(t *testing.T) {
 	wantRefused(t, b, signIn(t, b), http.StatusForbidden, "invalid_client")
 	save("")
 	wantRefused(t, b, signIn(t, b), http.StatusForbidden, "jeton status")
-	c.admin(t).start(t, "status").ends(t, 0, "at node2: setting ["+signintest.Prefix+"rp.client_secret_file]", "is empty")
+	c.admin(t).Begin("status").Ends(0, "at node2: setting ["+signintest.Prefix+"rp.client_secret_file]", "is empty")
 	save("\ufeffthe new one\r\n")
 	signIn(t, b).Refresh(t)
 }
@@ -319,7 +320,7 @@ func (c company) newSecret(t *testing.T) {
 func (c company) providerDown(t *testing.T) {
 	signedIn := c.browser(t)
 	signIn(t, signedIn).Refresh(t)
-	if out := c.admin(t).start(t, "status").ends(t, 0); strings.Contains(out, "provider") {
+	if out := c.admin(t).Begin("status").Ends(0); strings.Contains(out, "provider") {
 		t.Errorf("all is well, but: %s", out)
 	}
 	c.provider.SetDown(true)
@@ -329,10 +330,10 @@ func (c company) providerDown(t *testing.T) {
 	c.WaitReady()
 
 	for range c.Nodes {
-		wantIn(t, signedIn.Open(public+"/_console/tokens").Text(), "Sign out")
+		testkit.WantIn(t, signedIn.Open(public+"/_console/tokens").Text(), "Sign out")
 	}
 	b := c.provider.NewBrowser(t, public, follower)
 	wantRefused(t, b, signIn(t, b), http.StatusBadGateway, "HTTP status 503")
-	wantIn(t, b.Submit(public+"/_console/sign-in", url.Values{"username": {"elastic"}, "password": {c.Password}}).Text(), "Sign out")
-	c.admin(t).start(t, "status").ends(t, 0, "cannot sign in through the provider at node2", "HTTP status 503")
+	testkit.WantIn(t, b.Submit(public+"/_console/sign-in", url.Values{"username": {"elastic"}, "password": {c.Password}}).Text(), "Sign out")
+	c.admin(t).Begin("status").Ends(0, "cannot sign in through the provider at node2", "HTTP status 503")
 }

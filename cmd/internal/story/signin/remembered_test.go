@@ -46,17 +46,17 @@ func (o office) caFile(t *testing.T) string {
 // signIn runs jeton login as kim, and returns its output.
 func (o office) signIn(t *testing.T, l laptop, flags ...string) string {
 	t.Helper()
-	login := l.start(t, append([]string{"login", "--no-browser"}, flags...)...)
-	address, b := login.address(t), signintest.NewProvider(t).NewBrowser(t, public, o.Nodes...)
+	login := l.Begin(append([]string{"login", "--no-browser"}, flags...)...)
+	address, b := login.Address(), signintest.NewProvider(t).NewBrowser(t, public, o.Nodes...)
 	b.Open(address)
-	login.paste(t, b.Submit(address, url.Values{"username": {"kim"}, "password": {"kim's password"}}).Code(t))
-	return login.ends(t, 0, "Signed in")
+	login.Paste(b.Submit(address, url.Values{"username": {"kim"}, "password": {"kim's password"}}).Code(t))
+	return login.Ends(0, "Signed in")
 }
 
 // withoutVariables returns a laptop whose terminal knows no cluster.
 func withoutVariables(t *testing.T) laptop {
 	config := t.TempDir()
-	return laptop{config, []string{"XDG_CONFIG_HOME=" + config}}
+	return laptop{commandtest.NewTerminal(t, "XDG_CONFIG_HOME="+config), config}
 }
 
 func (l laptop) stored(pattern string) []string {
@@ -85,22 +85,22 @@ func TestANewTerminalNeedsNoVariables(t *testing.T) {
 		}
 
 		using := "using " + o.url + ", from jeton login\n"
-		if out := kim.start(t, "whoami").ends(t, 0, "kim"); strings.Count(out, using) != 1 {
+		if out := kim.Begin("whoami").Ends(0, "kim"); strings.Count(out, using) != 1 {
 			t.Errorf("the address is not named once: %s", out)
 		}
-		kim.start(t, "token", "list").ends(t, 0, using)
-		kim.start(t, "service", "create", "shop/orders", "--url", o.Nodes[0].URL()).ends(t, 64, "cannot be that of Jeton")
-		kim.start(t, "service", "create", "shop/orders", "--url", "https://orders.example").ends(t, 0, using, "was created")
+		kim.Begin("token", "list").Ends(0, using)
+		kim.Begin("service", "create", "shop/orders", "--url", o.Nodes[0].URL()).Ends(64, "cannot be that of Jeton")
+		kim.Begin("service", "create", "shop/orders", "--url", "https://orders.example").Ends(0, using, "was created")
 
 		story.Must(t, o.Nodes[0], http.MethodPost, "/_jeton/logout", "", nodetest.Bearer(kim.storedToken(t)))
-		kim.start(t, "whoami").ends(t, 1, "has ended", "run: jeton login\n")
-		wantIn(t, o.signIn(t, kim), using)
+		kim.Begin("whoami").Ends(1, "has ended", "run: jeton login\n")
+		testkit.WantIn(t, o.signIn(t, kim), using)
 
 		o.Nodes[0].Stop()
 		testkit.Eventually(t, "another node to answer", func() bool {
-			return <-kim.start(t, "account", "create", "shop/web", "--replace").code == 0
+			return kim.Jeton("account", "create", "shop/web", "--replace").Code == 0
 		})
-		kim.start(t, "logout").ends(t, 0, using, "Signed out")
+		kim.Begin("logout").Ends(0, using, "Signed out")
 		if left := kim.stored("*"); len(left) > 0 {
 			t.Errorf("left after the logout: %s", left)
 		}
@@ -120,12 +120,12 @@ func TestTheRememberedAddressGetsOnlyItsSession(t *testing.T) {
 		port.requests.Store(0)
 		const local = "127.0.0.1:9200"
 		for _, variable := range []string{"JETON_TOKEN=secret", "JETON_PASSWORD=secret", "JETON_URL="} {
-			kim.with(variable).start(t, "whoami").ends(t, 1, local)
+			kim.with(variable).Begin("whoami").Ends(1, local)
 		}
 		for _, variable := range []string{"JETON_TOKEN", "JETON_USER", "JETON_PASSWORD"} {
-			kim.with(variable+"=").start(t, "whoami").ends(t, 1, variable+" is empty", "stored sign-in")
+			kim.with(variable+"=").Begin("whoami").Ends(1, variable+" is empty", "stored sign-in")
 		}
-		kim.start(t, "whoami", "--token", "").ends(t, 1, "--token is empty")
+		kim.Begin("whoami", "--token", "").Ends(1, "--token is empty")
 		for _, args := range [][]string{
 			{"whoami", "--url", ""},
 			{"service", "create", "shop/orders", "--node-url", ""},
@@ -137,15 +137,15 @@ func TestTheRememberedAddressGetsOnlyItsSession(t *testing.T) {
 			{"node", "leave"},
 			{"ready", "--config", t.TempDir()},
 		} {
-			kim.start(t, args...).ends(t, 1, local)
+			kim.Begin(args...).Ends(1, local)
 		}
-		guard := commandtest.Start(t, kim.environ, "guard", "shop/orders", "--token-file", file, "--listen", testkit.FreeAddress(t), "--upstream", o.url)
+		guard := commandtest.Start(t, kim.Env, "guard", "shop/orders", "--token-file", file, "--listen", testkit.FreeAddress(t), "--upstream", o.url)
 		guard.WaitLogged(local)
 		if n := port.requests.Load(); n > 0 {
 			t.Errorf("the remembered address got %d requests", n)
 		}
 
-		kim.with("JETON_TOKEN=secret").start(t, "logout").ends(t, 0, "Signed out") // it sends only the session
+		kim.with("JETON_TOKEN=secret").Begin("logout").Ends(0, "Signed out") // it sends only the session
 	})
 }
 
@@ -160,22 +160,22 @@ func TestTheLatestSignInCountsUnlessThereIsOneForTheDefaultAddress(t *testing.T)
 		defer server.Close()
 
 		production.signIn(t, kim.with("JETON_URL="+production.url))
-		kim.start(t, "whoami").ends(t, 0, "using "+production.url)
+		kim.Begin("whoami").Ends(0, "using "+production.url)
 		staging.signIn(t, kim, "--url", staging.url)
-		kim.start(t, "logout", "--url", production.url).ends(t, 0, "Signed out")
-		kim.start(t, "whoami").ends(t, 0, "using "+staging.url)
+		kim.Begin("logout", "--url", production.url).Ends(0, "Signed out")
+		kim.Begin("whoami").Ends(0, "using "+staging.url)
 
 		dev.signIn(t, kim, "--url", "http://127.0.0.1:9200")
-		kim.start(t, "account", "create", "shop/web").ends(t, 0)
+		kim.Begin("account", "create", "shop/web").Ends(0)
 		story.Must(t, dev.Nodes[0], http.MethodDelete, "/_security/service/shop/web", "")
-		wantIn(t, staging.signIn(t, kim, "--url", staging.url), "still use your sign-in to http://127.0.0.1:9200")
-		kim.start(t, "logout").ends(t, 0, "Signed out of http://127.0.0.1:9200")
-		kim.start(t, "whoami").ends(t, 0, "using "+staging.url)
+		testkit.WantIn(t, staging.signIn(t, kim, "--url", staging.url), "still use your sign-in to http://127.0.0.1:9200")
+		kim.Begin("logout").Ends(0, "Signed out of http://127.0.0.1:9200")
+		kim.Begin("whoami").Ends(0, "using "+staging.url)
 
 		// No command moves on to an earlier cluster by itself.
 		production.signIn(t, kim, "--url", production.url)
-		kim.start(t, "logout").ends(t, 0, "Signed out of "+production.url)
-		kim.start(t, "logout").ends(t, 0, "not signed in to http://127.0.0.1:9200")
+		kim.Begin("logout").Ends(0, "Signed out of "+production.url)
+		kim.Begin("logout").Ends(0, "not signed in to http://127.0.0.1:9200")
 	})
 }
 
@@ -187,19 +187,19 @@ func TestOnlyThePersonReplacesTheRememberedCA(t *testing.T) {
 		o.signIn(t, lee, "--url", o.url, "--cacert", o.caFile(t))
 
 		// Only one laptop takes both CAs before the switch.
-		kim.start(t, "ca", "rotate", "--prepare").ends(t, 0)
+		kim.Begin("ca", "rotate", "--prepare").Ends(0)
 		both := filepath.Join(t.TempDir(), "ca.crt")
-		_, certificates, _ := strings.Cut(kim.start(t, "ca", "cert").ends(t, 0), "\n")
+		_, certificates, _ := strings.Cut(kim.Begin("ca", "cert").Ends(0), "\n")
 		testkit.WriteFile(t, both, certificates)
 		o.signIn(t, kim, "--cacert", both)
-		kim.start(t, "ca", "rotate").ends(t, 0, "the cluster's CA is now")
-		kim.start(t, "whoami").ends(t, 0, "kim")
+		kim.Begin("ca", "rotate").Ends(0, "the cluster's CA is now")
+		kim.Begin("whoami").Ends(0, "kim")
 
 		for _, command := range []string{"whoami", "login"} {
-			lee.start(t, command).ends(t, 1, "the CA was replaced", "jeton login --cacert FILE")
+			lee.Begin(command).Ends(1, "the CA was replaced", "jeton login --cacert FILE")
 		}
 		o.signIn(t, lee, "--cacert", o.caFile(t))
-		lee.start(t, "whoami").ends(t, 0, "kim")
+		lee.Begin("whoami").Ends(0, "kim")
 	})
 }
 
@@ -211,24 +211,24 @@ func TestASignInRepairsDamagedFiles(t *testing.T) {
 		session, ca, latest := kim.stored("*.json")[0], kim.stored("*.pem")[0], kim.stored("latest.json")[0]
 
 		testkit.WriteFile(t, session, "{")
-		kim.start(t, "whoami").ends(t, 1, "is damaged; sign in again with: jeton login\n")
+		kim.Begin("whoami").Ends(1, "is damaged; sign in again with: jeton login\n")
 		o.signIn(t, kim)
 
 		if err := os.Remove(ca); err != nil {
 			t.Fatal(err)
 		}
-		kim.start(t, "whoami").ends(t, 1, "missing or damaged", "jeton login --cacert FILE")
+		kim.Begin("whoami").Ends(1, "missing or damaged", "jeton login --cacert FILE")
 		o.signIn(t, kim, "--cacert", o.caFile(t))
 
 		for _, content := range []string{"", "{}", `{"url": "ftp://files"}`} {
 			testkit.WriteFile(t, latest, content)
-			kim.start(t, "whoami").ends(t, 1, "latest.json is damaged", "jeton login --url URL")
+			kim.Begin("whoami").Ends(1, "latest.json is damaged", "jeton login --url URL")
 		}
 		o.signIn(t, kim, "--url", o.url, "--cacert", o.caFile(t))
-		kim.start(t, "whoami").ends(t, 0, "kim")
+		kim.Begin("whoami").Ends(0, "kim")
 
 		o.Nodes[0].Stop()
-		kim.start(t, "logout").ends(t, 1, "still signed in", "if that cluster is gone, delete "+session)
+		kim.Begin("logout").Ends(1, "still signed in", "if that cluster is gone, delete "+session)
 	})
 }
 
@@ -247,14 +247,14 @@ func TestAnEarlierReleaseSharesTheSessions(t *testing.T) {
 		if err := os.Remove(session); err != nil { // its logout
 			t.Fatal(err)
 		}
-		kim.start(t, "whoami").ends(t, 1, "127.0.0.1:9200")
+		kim.Begin("whoami").Ends(1, "127.0.0.1:9200")
 
 		lee := withoutVariables(t) // its login
 		if err := os.MkdirAll(filepath.Join(lee.config, "jeton", "logins"), 0o700); err != nil {
 			t.Fatal(err)
 		}
 		testkit.WriteFile(t, filepath.Join(lee.config, "jeton", "logins", filepath.Base(session)), content)
-		lee.start(t, "whoami", "--url", o.url).ends(t, 0, "kim")
-		lee.start(t, "whoami").ends(t, 1, "127.0.0.1:9200")
+		lee.Begin("whoami", "--url", o.url).Ends(0, "kim")
+		lee.Begin("whoami").Ends(1, "127.0.0.1:9200")
 	})
 }

@@ -29,13 +29,13 @@ func (c company) ldapGroups(t *testing.T) {
 	}
 	last, b := inGroups(200), c.browser(t)
 	signIn(t, b).Refresh(t)
-	wantIn(t, b.Open(public+"/_console/whoami").Text(), last, "superuser")
+	testkit.WantIn(t, b.Open(public+"/_console/whoami").Text(), last, "superuser")
 
 	lee := newLaptop(t, c.Nodes[1].URL())
-	login := lee.start(t, "login")
-	login.paste(t, b.Open(b.Open(login.address(t)).ProviderLink(t)).Code(t))
-	login.ends(t, 0, "as lee")
-	lee.start(t, "whoami").ends(t, 0, last, "superuser")
+	login := lee.Begin("login")
+	login.Paste(b.Open(b.Open(login.Address()).ProviderLink(t)).Code(t))
+	login.Ends(0, "as lee")
+	lee.Begin("whoami").Ends(0, last, "superuser")
 
 	b = c.browser(t)
 	for _, tooMany := range []int{300, 1000, 5000} {
@@ -48,7 +48,7 @@ func (c company) severalTabs(t *testing.T) {
 	b := c.browser(t)
 	tabs := []string{untilCallback(t, b), untilCallback(t, b), untilCallback(t, b)}
 	for _, i := range []int{1, 0, 2} {
-		wantIn(t, b.Open(b.Open(tabs[i]).Refresh(t)).Text(), "Sign out")
+		testkit.WantIn(t, b.Open(b.Open(tabs[i]).Refresh(t)).Text(), "Sign out")
 	}
 	if left := b.Jar.Cookies(must(url.Parse(public))); len(left) > 0 {
 		t.Errorf("%d cookies are left", len(left))
@@ -96,9 +96,9 @@ func (c company) anotherAccount(t *testing.T) {
 	if next := bobThenAnn(public + "/_console/tokens").Refresh(t); next != public+"/_console/tokens" {
 		t.Errorf("arrived at %s", next)
 	}
-	login := newLaptop(t, c.Nodes[0].URL()).with("BROWSER=true").start(t, "login")
-	b.Open(bobThenAnn(login.address(t)).Refresh(t))
-	login.ends(t, 0, "as ann@example.com")
+	login := newLaptop(t, c.Nodes[0].URL()).with("BROWSER=true").Begin("login")
+	b.Open(bobThenAnn(login.Address()).Refresh(t))
+	login.Ends(0, "as ann@example.com")
 
 	c.provider.Set(testissuer.Behavior{Response: testissuer.Claims{"code": nil, "error": "access_denied"}})
 	signIn(t, c.browser(t)).OtherAccountLink(t)
@@ -106,14 +106,14 @@ func (c company) anotherAccount(t *testing.T) {
 
 func (c company) issuerWithAPath(t *testing.T) {
 	const warning = "oauth.issuer has the path /auth"
-	c.admin(t).start(t, "settings", "set", "oauth.issuer="+public+"/auth").ends(t, 0, "warning: "+warning)
-	if out := c.admin(t).start(t, "status").ends(t, 0); strings.Count(out, "warning: "+warning) != 1 {
+	c.admin(t).Begin("settings", "set", "oauth.issuer="+public+"/auth").Ends(0, "warning: "+warning)
+	if out := c.admin(t).Begin("status").Ends(0); strings.Count(out, "warning: "+warning) != 1 {
 		t.Errorf("want one warning in %s", out)
 	}
 	b := c.browser(t)
-	wantIn(t, b.Open(public+"/_console/sign-in").Text(), warning)
-	wantIn(t, b.Open(public+"/_jeton/login?challenge="+strings.Repeat("a", 43)).Text(), warning)
-	if out := c.admin(t).start(t, "settings", "set", "oauth.issuer="+public).ends(t, 0); strings.Contains(out, "warning") {
+	testkit.WantIn(t, b.Open(public+"/_console/sign-in").Text(), warning)
+	testkit.WantIn(t, b.Open(public+"/_jeton/login?challenge="+strings.Repeat("a", 43)).Text(), warning)
+	if out := c.admin(t).Begin("settings", "set", "oauth.issuer="+public).Ends(0); strings.Contains(out, "warning") {
 		t.Errorf("without a path: %s", out)
 	}
 }
@@ -133,7 +133,7 @@ func TestAnIssuerMayHaveAPathWithoutAProvider(t *testing.T) {
 func (c company) quotedSecret(t *testing.T) {
 	testkit.WriteFile(t, c.provider.SecretFile, `"in-quotes-4711"`+"\n")
 	defer testkit.WriteFile(t, c.provider.SecretFile, testissuer.ClientSecret)
-	if out := c.admin(t).start(t, "status").ends(t, 0, "node2", "rp.client_secret_file", "in quotes"); strings.Contains(out, "4711") {
+	if out := c.admin(t).Begin("status").Ends(0, "node2", "rp.client_secret_file", "in quotes"); strings.Contains(out, "4711") {
 		t.Errorf("the secret is shown: %s", out)
 	}
 }

@@ -265,10 +265,9 @@ var warning = regexp.MustCompile(`warning: .*guard of (another service|\S+)(?:, 
 
 // command runs a command as the administrator, or as a team.
 func (r *run) command(team string, args ...string) reply {
-	var stdout, stderr strings.Builder
 	environ := append(r.environ(), "JETON_USER="+cmp.Or(team, "elastic"), "JETON_PASSWORD="+nodetest.Password)
-	code := commandtest.Run(r.t, append([]string{"jeton"}, args...), strings.NewReader(""), &stdout, &stderr, environ)
-	got := reply{ok: code == 0, out: stdout.String(), text: stdout.String() + stderr.String(), warned: map[string]time.Time{}}
+	o := commandtest.Jeton(r.t, environ, "", args...)
+	got := reply{ok: o.Code == 0, out: o.Stdout, text: o.Text(), warned: map[string]time.Time{}}
 	r.tally.saw("jeton "+args[0], "jeton "+args[0]+" "+args[min(1, len(args)-1)])
 	var result struct {
 		Pending []struct {
@@ -282,7 +281,7 @@ func (r *run) command(team string, args ...string) reply {
 		}
 		return got
 	}
-	for _, match := range warning.FindAllStringSubmatch(stderr.String(), -1) {
+	for _, match := range warning.FindAllStringSubmatch(o.Stderr, -1) {
 		until, err := time.ParseInLocation("2006-01-02 15:04", cmp.Or(match[3], time.Now().Format(time.DateOnly))+" "+match[2], time.Local)
 		r.must(err)
 		got.warned[strings.Replace(match[1], "another service", "*", 1)] = until

@@ -76,8 +76,7 @@ func (r *run) enroll(text *credential, effect func(*spec.State, spec.ID) bool) {
 }
 
 func (r *run) enrollIn(dir, text string, flags ...string) reply {
-	var output strings.Builder
-	code := commandtest.Run(r.t, append([]string{"jeton", "enroll", dir}, flags...), strings.NewReader(text), &output, &output, nil)
+	o := commandtest.Jeton(r.t, nil, text, append([]string{"enroll", dir}, flags...)...)
 	r.tally.saw("jeton enroll")
-	return reply{ok: code == 0, text: output.String()}
+	return reply{ok: o.Code == 0, text: o.Text()}
 }
