@@ -49,7 +49,7 @@ REPORT    =
 # this machine has. RELEASE_GO=local takes this machine's.
 RELEASE_GO ?= $(shell sed -n 's/^toolchain //p' go.mod)
 STORY     ?= .
-RACED     ?= ./cmd/jeton ./node ./internal/testing/story/... ./... jeton/client
+RACED     ?= ./cmd/integration/... ./node ./... jeton/client
 CADDY     ?= v2.11.9
 BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Benchmark' . | xargs -r -n 1 dirname | sort -u)
 
@@ -77,8 +77,8 @@ install: ## build and install the program into PREFIX, and as root its systemd s
 STEPS = format arch vet api lint test openapi clients+exhaustive race+vuln cross monitoring compose chart workflows
 # All packages would leave a check no margin within 50 minutes. These have the concurrent code, and
 # their whole nodes run the rest.
-CONCURRENT = ./security/... ./node ./node/internal/clientport ./cluster/... ./internal/testing/guardtest ./internal/lending ./internal/system/localfile \
-	./internal/oidc ./internal/outage ./internal/fleet ./internal/testing/story/consistency ./cmd/internal/story/proxy ./cmd/internal/story/renewal ./cmd/internal/story/signin jeton/client
+CONCURRENT = ./security/... ./node ./node/internal/clientport ./cluster/... ./internal/lending ./internal/system/localfile \
+	./internal/oidc ./internal/outage ./internal/fleet $(addprefix ./cmd/integration/,guards callers people cluster) jeton/client
 
 check: ## everything that must hold before a change lands, with times and skipped tests; STEPS='vet test' runs a part
 	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" INSTALLED="$(INSTALLED)" sh tools/lint/check.sh "$(STEPS)" SHORT=-short PLATFORMS=windows/amd64 RACED="$(CONCURRENT)"
@@ -88,7 +88,7 @@ quick: format exported ## lint and test what differs from main, or from SINCE=co
 
 generate: ## write the client's types and the generated documents again
 	$(GO) test ./internal/resource ./internal/system/dnscache ./internal/system/localfile ./httpapi/response ./internal/openapi ./internal/gateway ./cmd/internal/cli -update
-	$(GO) test ./cmd/jeton -run TestTheReferenceShowsTheHelp -update
+	$(GO) test ./cmd/integration/cli -run TestTheReferenceShowsTheHelp -update
 	cd test && $(GO) test ./gateways -run TestTheManualShowsTheTable -update
 
 format: ## fail when gofmt would change a file
@@ -129,10 +129,10 @@ arch: ## the rules for imports, and the links and file names in the documents
 
 # The packages that take longest begin first. processes and cluster are apart, because both use the real clock.
 test: ## all package tests; seeds of fuzz tests included
-	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/internal/story/processes ./node ./cmd/jeton ./cluster ./security ./... jeton/client
+	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/integration/processes ./node ./cmd/integration/guards ./cluster ./security ./... jeton/client
 
 exhaustive: ## the greedy team's largest inputs, every order of a CA rotation, and the simulation with guards
-	nice -n 19 $(REPORT) $(GO) test -vet=off -timeout $(IDLETIMEOUT) -overlay cluster/testdata/guards.json ./internal/testing/story/greedy ./node ./cluster \
+	nice -n 19 $(REPORT) $(GO) test -vet=off -timeout $(IDLETIMEOUT) -overlay cluster/testdata/guards.json ./cmd/integration/greedy ./node ./cluster \
 		-run 'HarmOnlyItself|SeparatesMembers|SimulationOf(Guards|Outages)' -exhaustive
 
 # Most tests of cluster and security use the real clock.
@@ -155,7 +155,7 @@ simulate: ## the cluster over a simulated network: RUNS=1000 runs from SEED=1; d
 
 # DRIVER=estate runs one driver. SEED=17 RUNS=1 repeats a run, and RUNS alone takes the place of TIME.
 soak: ## new random runs against the reference model, for TIME=20s or RUNS=300 of each driver; docs/internals/testing.md
-	cd cmd/internal/story/soak && $(GO) test -vet=off -timeout 0 -run 'TestSoak/$(DRIVER)' -soak.seed $(SEED) \
+	cd cmd/integration/soak && $(GO) test -vet=off -timeout 0 -run 'TestSoak/$(DRIVER)' -soak.seed $(SEED) \
 		$(if $(filter-out 0,$(RUNS)),-soak.runs $(RUNS),-soak.time $(TIME))
 
 variants: ## the simulation with each known way of getting the protocol wrong: it must find them all
@@ -165,7 +165,7 @@ powerloss: ## what nodes make of a disk after a power cut: IMAGES=1000 of each s
 	cd test && $(GO) test -count 1 -timeout $(TIMEOUT) ./powerloss -powerloss.images=$(IMAGES)
 
 damage: ## a data directory damaged in 6,600 ways, from SEED=1, and every bit of a log flipped; docs/internals/testing.md
-	$(GO) test -v -count 1 -timeout 1h -run '^TestADamagedDirectory' ./internal/testing/story/damage -sweep.ways 2000 -sweep.seed $(or $(filter-out 0,$(SEED)),1)
+	$(GO) test -v -count 1 -timeout 1h -run '^TestADamagedDirectory' ./cmd/integration/recovery -sweep.ways 2000 -sweep.seed $(or $(filter-out 0,$(SEED)),1)
 	$(GO) test -count 1 -timeout 1h -run '^TestNoFlippedBit' ./cluster/raftstore -every-bit
 
 # Never from the cache: it does not see files outside of the module of the tools.
@@ -227,13 +227,13 @@ signin: ## people sign in at Glewlwyd and zitadel/oidc, in Chromium and with jet
 # The stories on several machines need root, and say in a line that they skip without;
 # `make test` has them too.
 faults: ## whole nodes that are broken while clients use them: stories in five minutes
-	$(GO) test ./cmd/internal/story/processes -v -count 1 -timeout $(TIMEOUT) -run Machines
+	$(GO) test ./cmd/integration/processes -v -count 1 -timeout $(TIMEOUT) -run Machines
 	cd test && $(GO) test ./faults -v -count 1 -timeout $(FAULTSTIMEOUT) -run Faults \
 		-faults.runs=$(RUNS) -faults.seed=$(SEED) -faults.time=$(TIME)
 
 # STORY=Unattended runs only the ten services, and STORY=AutoTLS only the stories of --tls auto.
 fleet: ## ten services as processes, through CA rotations, faults and the replacement of all nodes, and --tls auto through an outage and a restore
-	$(GO) test ./cmd/internal/story/fleet -v -count 1 -timeout 30m -run '$(or $(filter-out .,$(STORY)),Unattended|AutoTLS)' -fleet
+	$(GO) test ./cmd/integration/guards -v -count 1 -timeout 30m -run '$(or $(filter-out .,$(STORY)),Unattended|AutoTLS)' -fleet
 
 floods: ## what strangers can do to a node, TIME=5s each: memory, and how long its users wait
 	cd test && $(GO) test ./floods -v -count 1 -timeout $(TIMEOUT) -floods.time=$(TIME)

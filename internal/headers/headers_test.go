@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// The stories in package guardtest show that a guard also reads these headers as a node does.
+// The stories in cmd/integration/guards show that a guard also reads these headers as a node does.
 func TestTheClientHasTheSameLists(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "../../client/guard_headers.go", nil, parser.SkipObjectResolution)
 	if err != nil {

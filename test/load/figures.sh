@@ -32,7 +32,7 @@ measure() {
 		bench ./httpapi Growth 300ms || status=1
 		bench ./security 'JWTAtAGateway|Person|SlowHash' 300ms || status=1
 		bench ./security/internal/calls Pairs 1x || status=1
-		bench ./cmd/jeton Apply 3x || status=1
+		bench ./cmd/integration/services Apply 3x || status=1
 		"$go" test -vet=off -count 1 -v -run TheDefaultBudgetHolds ./fsm || status=1
 		return $status
 		;;

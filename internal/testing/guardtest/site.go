@@ -1,8 +1,4 @@
-// Package guardtest calls a service behind a guard, for tests. Its own tests are the stories of client.Guard
-// with real nodes.
-//
-// They are not in package node because go mod tidy loads the tests of every package that a module imports.
-// A module that imports the server would then need a replace line for jeton/client.
+// Package guardtest calls a service behind a guard, for tests.
 package guardtest
 
 import (

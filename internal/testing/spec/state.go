@@ -10,7 +10,7 @@
 //   - tls.go: who gets a certificate or a root, and which certificate a caller accepts.
 //   - history.go and warnings.go: what may be seen while nodes and guards fail.
 //
-// The drivers in cmd/internal/story/soak compare the product with it.
+// The drivers in cmd/integration/soak compare the product with it.
 package spec
 
 import (

@@ -1,0 +1,144 @@
+package cli_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/testkit"
+)
+
+// firstColumn returns the names in a table.
+func firstColumn(table string) string {
+	var names []string
+	for _, row := range strings.Split(strings.TrimSpace(table), "\n")[1:] {
+		names = append(names, strings.Fields(row)[0])
+	}
+	return strings.Join(names, " ")
+}
+
+func TestAPrintedNameIsAccepted(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := commandtest.NewOperator(t)
+		w.Must("account", "create", "shop/web")
+		w.Prints(w.Do("token create shop/web/host1 --expires 90d"), exit.OK, "created shop/web/host1")
+		token := firstColumn(w.Must("token", "list"))
+		w.Prints(w.Do("token rotate", token), exit.OK, "rotated shop/web/host1")
+		w.Prints(w.Do("token show", token), exit.OK, "name shop/web/host1", "previous secret works until", "given to elastic")
+		w.Prints(w.Do("token show -o json", token), exit.OK, `"service_account": "shop/web", "name": "host1"`)
+		w.Prints(w.Do("token list", token), exit.OK, "host1 all")
+		w.Prints(w.Do("token delete", token), exit.OK, "shop/web/host1 was revoked")
+		w.Prints(w.Do("token show", token), exit.Failed, "token shop/web/host1 does not exist", "jeton token list shop/web")
+		w.Prints(w.Do("token show shop/gone/host1"), exit.Failed, "account shop/gone does not exist")
+		w.Prints(w.Do("token revoke shop/web"), exit.Usage, "ACCOUNT/NAME, such as shop/web/host1")
+
+		w.Must("settings", "set", "oauth.issuer=https://jeton.example")
+		w.Must("issuer", "create", "ci", "--issuer-url", "https://ci.invalid")
+		w.Prints(w.Do("trust create shop/web/main --issuer ci --claim sub=main"), exit.OK, "shop/web/main was created")
+		trust := firstColumn(w.Must("trust", "list"))
+		w.Prints(w.Do("trust update --description deploys", trust), exit.OK, "shop/web/main was updated")
+		w.Prints(w.Do("trust show", trust), exit.OK, "deploys", "sub=main")
+		w.Prints(w.Do("trust delete", trust), exit.OK, "shop/web/main was deleted")
+	})
+
+	dir := t.TempDir()
+	commandtest.Jeton(t, nil, "", "service-tokens", "create", "elastic/fleet-server", "t", "--config", dir)
+	listed := strings.TrimSpace(commandtest.Jeton(t, nil, "", "service-tokens", "list", "--config", dir).Stdout)
+	commandtest.Jeton(t, nil, "", "service-tokens", "delete", listed, "--config", dir).Expect(t, exit.OK, "", "")
+	commandtest.Jeton(t, nil, "", "service-tokens", "list", "--config", dir).Expect(t, exit.OK, "", "")
+}
+
+func TestAListTakesAPatternOrANamespace(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := commandtest.NewOperator(t).WithAccounts("shop/web", "shop/api", "shopping/list")
+		w.Must("token", "create", "shop/web/soon", "--expires", "1d")
+		w.Must("service", "create", "shop/orders")
+		w.Must("service", "create", "shopping/carts")
+		for line, want := range map[string]string{
+			"token list shop/*":                      "shop/api/t shop/web/soon shop/web/t",
+			"token list shop":                        "shop/api/t shop/web/soon shop/web/t",
+			"token list */*/t":                       "shop/api/t shop/web/t shopping/list/t",
+			"token list shop/w*":                     "shop/web/soon shop/web/t",
+			"token list shop/* --expiring 2d":        "shop/web/soon",
+			"token list shopping --expiring 2d":      "",
+			"token list shopp* --created-by elastic": "shopping/list/t",
+			"account list shop/":                     "shop/api shop/web",
+			"account list elastic/fleet-server":      "elastic/fleet-server",
+			"role list super* --all":                 "superuser",
+			"user list ela*":                         "elastic",
+			"service list shop":                      "shop/orders",
+			"service list */carts":                   "shopping/carts",
+		} {
+			if got := firstColumn(w.Must(strings.Fields(line)...)); got != want {
+				t.Errorf("%s lists %q, want %q", line, got, want)
+			}
+		}
+		w.Prints(w.Do("token list mall"), exit.OK, "nothing that you may see matches")
+		w.Prints(w.Do("token list mall/web"), exit.Failed, "account mall/web does not exist")
+		w.Prints(w.Do("service list", ""), exit.Usage, "the name is empty")
+		w.Prints(w.Do("token list", w.Tokens["shop/web"]), exit.Usage, "this is a secret")
+	})
+}
+
+func TestUpdateChangesOnlyWhatIsGivenAndCreatesNothing(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := commandtest.NewOperator(t)
+		w.Must("settings", "set", "oauth.issuer=https://jeton.example")
+		for _, c := range []struct{ kind, name, create, update, kept, changed string }{
+			{"account", "shop/web", "--description kept", "--role new", "kept", "new"},
+			{"service", "shop/orders", "--service-url https://kept.example", "--outage 1h", "kept.example", "1h"},
+			{"issuer", "ci", "--issuer-url https://kept.invalid", "--audience new", "kept.invalid", "new"},
+			{"role-mapping", "staff", "--group kept --role old", "--role new", "kept", "new"},
+			{"role", "reader", "--manage kept/*", "--application new:read", "kept/*", "new"},
+			{"role", "lead", "--manage kept/* --may-grant old", "--may-grant new", "kept/*", "new"},
+			{"role", "owner", "--manage old/* --may-grant kept", "--manage new/*", "kept", "new/*"},
+		} {
+			update := c.kind + " update " + c.name + " " + c.update
+			w.Prints(w.Do(update), exit.Failed, c.name+" does not exist")
+			w.Prints(w.Do(c.kind+" create "+c.name+" "+c.create), exit.OK, "was created")
+			w.Prints(w.Do(c.kind+" update "+c.name+" -o json"), exit.Usage, "give a flag")
+			w.Prints(w.Do(update+" -o json"), exit.OK, `"result": "updated"`)
+			if shown := w.Prints(w.Do(c.kind+" show "+c.name), exit.OK, c.kept, c.changed); strings.Contains(shown.Stdout, "old") {
+				t.Errorf("after %s, the replaced value is left:\n%s", update, shown.Stdout)
+			}
+		}
+		w.Prints(w.Do("user update kim --role reader"), exit.Failed, "user kim does not exist")
+		w.Prints(commandtest.Jeton(t, w.Env, "kims-password\n", "user", "create", "kim"), exit.OK, "kim was created")
+		w.Prints(w.Do("user update kim --role reader"), exit.OK, "kim was updated")
+		w.Prints(commandtest.Jeton(t, append(w.Env, "JETON_USER=kim", "JETON_PASSWORD=kims-password"), "", "whoami"), exit.OK, "reader")
+
+		exported := w.Must("export", "-o", "json")
+		w.Prints(w.Apply(exported, "--check"), exit.OK)
+		if !strings.Contains(exported, `"url": "https://kept.example"`) {
+			t.Errorf("the export is not JSON:\n%s", exported)
+		}
+	})
+}
+
+func TestEarlierSpellingsKeepWorking(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := commandtest.NewOperator(t).WithAccounts("shop/web")
+		file := filepath.Join(t.TempDir(), "web.token")
+		w.Must("token", "create", "shop/web", "host1", "--expires", "30d", "--renewable", "-o", "value", "--output-file", file)
+		w.Prints(w.Do("token renew --file", file), exit.OK, "is not due")
+		w.Prints(w.Do("token renew --token-file", file), exit.OK, "is not due")
+
+		w.Must("service", "create", "shop/orders", "--url", "https://one.example")
+		w.Prints(w.Do("service create shop/orders --replace --description orders"), exit.OK, "was replaced")
+		w.Prints(w.Do("service show shop/orders -o table"), exit.OK, "https://one.example")
+		// Taken for a node's address, this --url would be sent the password.
+		w.Must("service", "update", "shop/orders", "--url", "https://two.example")
+		w.Prints(w.Do("export -o yaml"), exit.OK, "url: https://two.example")
+
+		w.Prints(w.Do("node join-token --ttl 1x"), exit.Usage, `for --ttl: must be a whole number`)
+		if earlier, present := w.Must("node", "ca", "-o", "pem"), w.Must("ca", "cert"); earlier != present || !strings.Contains(present, "BEGIN CERTIFICATE") {
+			t.Errorf("node ca prints %s, and ca cert %s", earlier, present)
+		}
+	})
+}

@@ -1,0 +1,76 @@
+package services_test
+
+import (
+	"net/http"
+	"strings"
+	"sync"
+
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/testkit"
+)
+
+// overtaken runs meanwhile after a command has read its record, and before its PUT arrives.
+func (a applying) overtaken(meanwhile func()) applying {
+	var once sync.Once
+	return a.through(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		if r.Method == http.MethodPut {
+			once.Do(meanwhile)
+		}
+		node.ServeHTTP(w, r)
+	})
+}
+
+func commandsLoseNoUpdate(a applying) {
+	run := func(as applying, line string) commandtest.Outcome { return as.Jeton(strings.Fields(line)...) }
+	after := func(line string) applying {
+		return a.overtaken(func() { a.Has(run(a, line), exit.OK) })
+	}
+	a.Value("account", "create", "racing/another") // listed first, with another ETag
+	a.Value("account", "create", "racing/ci")
+
+	a.Has(run(after("account create racing/ci --replace --role superuser"), "account disable racing/ci"), exit.OK)
+	a.Has(run(a, "account show racing/ci -o json"), exit.OK, `"superuser"`, `"enabled": false`)
+
+	a.Value("account", "enable", "racing/ci")
+	a.Has(run(after("account disable racing/ci"), "account create racing/ci --replace --description mine"), exit.OK)
+	a.Has(run(a, "account show racing/ci -o json"), exit.OK, `"mine"`, `"enabled": false`)
+
+	for _, account := range []string{"racing/ci", "elastic/fleet-server"} {
+		a.Has(run(a, "trust create "+account+" t --issuer github --claim repository_id=1"), exit.OK)
+		a.Has(run(a, "trust create "+account+" t --replace --description first"), exit.OK, "was replaced")
+	}
+	a.Has(run(after("trust create racing/ci t --replace --claim repository_id=2"), "trust create racing/ci t --replace --description mine"), exit.OK)
+	a.Has(run(a, "trust show racing/ci t -o json"), exit.OK, `"mine"`, `"repository_id": "2"`)
+
+	a.Has(run(after("issuer create github --replace --audience theirs"), "issuer create github --replace --preset github"), exit.OK)
+	a.Has(run(a, "issuer show github -o json"), exit.OK, `"audience": "theirs"`)
+
+	a.Has(run(after("account delete racing/ci --force"), "account enable racing/ci"), exit.Failed, "account racing/ci does not exist")
+	a.Has(run(a, "account show racing/ci"), exit.Failed, "does not exist")
+
+	a.Has(run(after("role create racing --application theirs:read"), "role create racing"), exit.Failed, "role racing already exists")
+	a.Has(run(a, "role show racing"), exit.OK, "theirs")
+	replacing := after("role delete racing").Input(`{"cluster":["monitor"]}`).Jeton("role", "create", "racing", "--replace", "--file", "-")
+	a.Has(replacing, exit.OK, "racing was created")
+}
+
+// The node of the story supports conditions, so a proxy responds as earlier releases do: a node
+// without the configuration, and one whose cluster has such a member.
+func commandsWorkWithoutConditions(a applying) {
+	a.Value("account", "create", "older/ci")
+	node := a.reverseProxy()
+	for _, status := range []int{http.StatusBadRequest, http.StatusConflict} {
+		proxy := testkit.Serve(a.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Query().Has("if_match") || status == http.StatusBadRequest && r.URL.Path == "/_jeton/config" {
+				http.Error(w, `{"error":"not supported"}`, status)
+			} else {
+				node.ServeHTTP(w, r)
+			}
+		}))
+		older := a.at(proxy.URL)
+		a.Value("account", "enable", "older/ci")
+		older.Value("account", "disable", "older/ci")
+		a.Has(a.Jeton("account", "show", "older/ci", "-o", "json"), exit.OK, `"enabled": false`)
+	}
+}

@@ -1,0 +1,10 @@
+// Stories of accounts, service tokens, OAuth and workload identity, and of every kind of credential at every entrance.
+package tokens_test
+
+import (
+	"testing"
+
+	"jeton/cmd/internal/commandtest"
+)
+
+func TestMain(m *testing.M) { commandtest.Main(m) }
