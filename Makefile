@@ -10,8 +10,6 @@ LINTBASE  ?= dda1b1e
 LOADBASE  ?= 63ae083e
 # The last release without checksums, and whose guards do not limit their checks. `make load` needs both.
 LOADOLD   ?= 66b49c23
-# The last release without self-repair. No fault of `make mishaps` may end worse than with it.
-MISHAPSBASE ?= 66b49c23
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64 freebsd/amd64
 TIMEOUT   ?= 15m
 # For the targets that run under `nice`.
@@ -53,24 +51,33 @@ RACED     ?= ./cmd/integration/... ./node ./... jeton/client
 CADDY     ?= v2.11.9
 BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Benchmark' . | xargs -r -n 1 dirname | sort -u)
 
-# Every target runs the few tests that a plain `go test` leaves out; see testkit.Slow.
-export SLOW_TESTS = 1
+# The suites that a plain `go test` leaves out; see testkit.Suite. `make model SUITES=large` adds one.
+export SUITES
+override SUITES := $(sort slow $(SUITES))
+ageing compose-test damage exhaustive fleet install-test mishaps releases soak: override SUITES += $@
+release-test: override SUITES += $@ install-test
 
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
 .PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods ageing mishaps load figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
 
-help: ## list the targets
-	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
+# A line that begins with ##@ is the title of the targets below it.
+help:
+	@awk -F ':.*## ' '/^##@ / { print gap substr($$0, 5) ":"; gap = "\n" } /^[a-z-]+:.*## / { printf "  %-14s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+##@ Every day
 
 # Go records the commit too, but not with GOFLAGS=-buildvcs=false.
 build: ## make bin/jeton, one static binary
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags "-X main.commit=$$(sh packaging/scripts/version.sh commit 2>/dev/null)" -o bin/jeton ./cmd/jeton
 
-# DESTDIR=dir puts the files there and does not touch this machine.
-install: ## build and install the program into PREFIX, and as root its systemd service; docs/start/install.md
-	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" sh packaging/scripts/install.sh "$(DESTDIR)" "$(PREFIX)"
+# The packages that take longest begin first. processes and cluster are apart, because both use the real clock.
+test: ## all package tests; seeds of fuzz tests included
+	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/integration/processes ./node ./cmd/integration/guards ./cluster ./security ./... jeton/client
+
+quick: format exported ## lint and test what differs from main, or from SINCE=commit; repeat new and changed tests
+	GO="$(GO)" TIMEOUT=$(TIMEOUT) REPEAT=$(REPEAT) REPEATTIME=$(REPEATTIME) sh tools/lint/quick.sh $(SINCE)
 
 # The cheap steps and those that fail most often come first. Targets that are joined by + run together:
 # the first often waits, and the second, which does not depend on timing, uses the idle cores under `nice`.
@@ -83,13 +90,12 @@ CONCURRENT = ./security/... ./node ./node/internal/clientport ./cluster/... ./in
 check: ## everything that must hold before a change lands, with times and skipped tests; STEPS='vet test' runs a part
 	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" INSTALLED="$(INSTALLED)" sh tools/lint/check.sh "$(STEPS)" SHORT=-short PLATFORMS=windows/amd64 RACED="$(CONCURRENT)"
 
-quick: format exported ## lint and test what differs from main, or from SINCE=commit; repeat new and changed tests
-	GO="$(GO)" TIMEOUT=$(TIMEOUT) REPEAT=$(REPEAT) REPEATTIME=$(REPEATTIME) sh tools/lint/quick.sh $(SINCE)
-
 generate: ## write the client's types and the generated documents again
 	$(GO) test ./internal/resource ./internal/system/dnscache ./internal/system/localfile ./httpapi/response ./internal/openapi ./internal/gateway ./cmd/internal/cli -update
 	$(GO) test ./cmd/integration/cli -run TestTheReferenceShowsTheHelp -update
 	cd test && $(GO) test ./gateways -run TestTheManualShowsTheTable -update
+
+##@ Static checks
 
 format: ## fail when gofmt would change a file
 	@set -e; changed=$$(gofmt -l .); [ -z "$$changed" ] || { echo "gofmt would change:"; echo "$$changed"; exit 1; }
@@ -127,13 +133,22 @@ cross: ## build the program for every platform of PLATFORMS
 arch: ## the rules for imports, and the links and file names in the documents
 	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./internal/testing/arch
 
-# The packages that take longest begin first. processes and cluster are apart, because both use the real clock.
-test: ## all package tests; seeds of fuzz tests included
-	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/integration/processes ./node ./cmd/integration/guards ./cluster ./security ./... jeton/client
+# vuln looks at the standard library that is released.
+vuln image: export GOTOOLCHAIN = $(RELEASE_GO)
+
+# Never from the cache: it does not see files outside of the module of the tools.
+# With -v, so that a vulnerability without a fix is seen.
+vuln: ## known vulnerabilities in the program, by the database that tools/go.mod pins
+	cd tools && nice -n 19 $(GO) test -count 1 -v -timeout $(IDLETIMEOUT) ./vuln
+
+workflows: ## lint the GitHub workflows
+	cd tools/workflows && $(GO) tool actionlint
+
+##@ Searches and simulations
 
 exhaustive: ## the greedy team's largest inputs, every order of a CA rotation, and the simulation with guards
 	nice -n 19 $(REPORT) $(GO) test -vet=off -timeout $(IDLETIMEOUT) -overlay cluster/testdata/guards.json ./cmd/integration/greedy ./node ./cluster \
-		-run 'HarmOnlyItself|SeparatesMembers|SimulationOf(Guards|Outages)' -exhaustive
+		-run 'HarmOnlyItself|SeparatesMembers|SimulationOf(Guards|Outages)'
 
 # Most tests of cluster and security use the real clock.
 VIRTUAL = $(filter-out ./cluster ./security,$(shell grep -rl --include='*_test.go' --exclude-dir=test --exclude-dir=tools 'testkit\.Virtual\b' . | xargs -r -n 1 dirname | sort -u))
@@ -161,12 +176,52 @@ soak: ## new random runs against the reference model, for TIME=20s or RUNS=300 o
 variants: ## the simulation with each known way of getting the protocol wrong: it must find them all
 	cd test && $(GO) test -v -count 1 -timeout $(TIMEOUT) ./variants
 
+fuzz: ## every fuzz test for FUZZTIME each
+	@set -e; packages=$$($(GO) list ./...); for package in $$packages; do \
+		for name in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
+			echo "$$package $$name"; \
+			$(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) $$package; \
+		done; \
+	done
+
+##@ Faults and upgrades
+
 powerloss: ## what nodes make of a disk after a power cut: IMAGES=1000 of each story
 	cd test && $(GO) test -count 1 -timeout $(TIMEOUT) ./powerloss -powerloss.images=$(IMAGES)
 
 damage: ## a data directory damaged in 6,600 ways, from SEED=1, and every bit of a log flipped; docs/internals/testing.md
 	$(GO) test -v -count 1 -timeout 1h -run '^TestADamagedDirectory' ./cmd/integration/recovery -sweep.ways 2000 -sweep.seed $(or $(filter-out 0,$(SEED)),1)
-	$(GO) test -count 1 -timeout 1h -run '^TestNoFlippedBit' ./cluster/raftstore -every-bit
+	$(GO) test -count 1 -timeout 1h -run '^TestNoFlippedBit' ./cluster/raftstore
+
+# RUNS=100 SEED=1 TIME=20s adds runs of the random mixture, each of half a minute with the
+# next seed.
+# The stories on several machines need root, and say in a line that they skip without;
+# `make test` has them too.
+faults: ## whole nodes that are broken while clients use them: stories in five minutes
+	$(GO) test ./cmd/integration/processes -v -count 1 -timeout $(TIMEOUT) -run Machines
+	cd test && $(GO) test ./faults -v -count 1 -timeout $(FAULTSTIMEOUT) -run Faults \
+		-faults.runs=$(RUNS) -faults.seed=$(SEED) -faults.time=$(TIME)
+
+# STORY=Unattended runs only the ten services, and STORY=AutoTLS only the stories of --tls auto.
+fleet: ## ten services as processes, through CA rotations, faults and the replacement of all nodes, and --tls auto through an outage and a restore
+	$(GO) test ./cmd/integration/guards -v -count 1 -timeout 30m -run '$(or $(filter-out .,$(STORY)),Unattended|AutoTLS)'
+
+floods: ## what strangers can do to a node, TIME=5s each: memory, and how long its users wait
+	cd test && $(GO) test ./floods -v -count 1 -timeout $(TIMEOUT) -floods.time=$(TIME)
+
+# STORY=Week, Flood, FullDisks, Upgrade, Runbook or Sizes runs a part, and PERCENT=10 a tenth of its length.
+# The volumes take up to 6 GiB of memory.
+ageing: ## three nodes on the chart's volumes: a week of traffic, a flood of edits, full disks, a million tokens
+	cd test && $(GO) test ./ageing -v -count 1 -parallel 1 -timeout 6h -run '$(STORY)' -ageing.percent=$(PERCENT)
+
+# STORY=Unmounted or STORY=Overlayfs-stopped-all picks rows. It needs root and mkfs.btrfs.
+mishaps: ## passing and lasting faults of path.data, on one node and on all, compared with 0.6.0 or MISHAPSBASE=commit
+	cd test && $(GO) test ./mishaps -vet=off -v -count 1 -timeout 30m -run 'Mishaps/($(STORY))' $(MISHAPSBASE:%=-mishaps.baseline=%)
+
+releases: ## upgrade clusters of every release, built from the history; check has only the latest
+	cd test && $(GO) test ./releases -v -count 1 -timeout $(TIMEOUT)
+
+##@ With other programs
 
 # Never from the cache: it does not see files outside of the module of the tools.
 monitoring: ## the alert rules and the dashboard of docs/monitoring, by Prometheus' own library
@@ -180,7 +235,7 @@ compose: ## docker-compose.yml, by the loader of Docker Compose v2
 
 # With -v, so that a skip is seen: it says in one line what is not there.
 compose-test: ## docker-compose.yml on a Docker engine, broken while clients use it: 4 minutes; docs/internals/testing.md
-	cd test && $(GO) test ./compose -compose -v -count 1 -timeout 15m $(SHORT)
+	cd test && $(GO) test ./compose -v -count 1 -timeout 15m $(SHORT)
 
 # Never from the cache: it does not see files outside of the module of the tools.
 chart: ## lint and render the Helm chart; packaging/kubernetes must be what it renders
@@ -222,30 +277,7 @@ console: ## the browser console, in Chromium
 signin: ## people sign in at Glewlwyd and zitadel/oidc, in Chromium and with jeton login, behind nginx
 	cd test/signin && $(GO) vet . && $(GO) test -v -count 1 -timeout $(TIMEOUT) .
 
-# RUNS=100 SEED=1 TIME=20s adds runs of the random mixture, each of half a minute with the
-# next seed.
-# The stories on several machines need root, and say in a line that they skip without;
-# `make test` has them too.
-faults: ## whole nodes that are broken while clients use them: stories in five minutes
-	$(GO) test ./cmd/integration/processes -v -count 1 -timeout $(TIMEOUT) -run Machines
-	cd test && $(GO) test ./faults -v -count 1 -timeout $(FAULTSTIMEOUT) -run Faults \
-		-faults.runs=$(RUNS) -faults.seed=$(SEED) -faults.time=$(TIME)
-
-# STORY=Unattended runs only the ten services, and STORY=AutoTLS only the stories of --tls auto.
-fleet: ## ten services as processes, through CA rotations, faults and the replacement of all nodes, and --tls auto through an outage and a restore
-	$(GO) test ./cmd/integration/guards -v -count 1 -timeout 30m -run '$(or $(filter-out .,$(STORY)),Unattended|AutoTLS)' -fleet
-
-floods: ## what strangers can do to a node, TIME=5s each: memory, and how long its users wait
-	cd test && $(GO) test ./floods -v -count 1 -timeout $(TIMEOUT) -floods.time=$(TIME)
-
-# STORY=Week, Flood, FullDisks, Upgrade, Runbook or Sizes runs a part, and PERCENT=10 a tenth of its length.
-# The volumes take up to 6 GiB of memory.
-ageing: ## three nodes on the chart's volumes: a week of traffic, a flood of edits, full disks, a million tokens
-	cd test && $(GO) test ./ageing -v -count 1 -parallel 1 -timeout 6h -run '$(STORY)' -ageing.percent=$(PERCENT)
-
-# STORY=Unmounted or STORY=Overlayfs-stopped-all picks rows. It needs root and mkfs.btrfs.
-mishaps: ## passing and lasting faults of path.data, on one node and on all, compared with the release MISHAPSBASE
-	cd test && $(GO) test ./mishaps -vet=off -v -count 1 -timeout 30m -run 'Mishaps/($(STORY))' -mishaps.baseline=$(MISHAPSBASE)
+##@ Measurements
 
 # ETCD=v3.7.3 measures that release of etcd too. LOAD='-only state -tokens 1000000' and other
 # arguments: bin/load -help.
@@ -267,31 +299,18 @@ figures: build ## every figure of docs/operate/performance.md, in 40 minutes on 
 	cd test && $(GO) build -o ../bin/ ./load ./load/herd
 	GO="$(GO)" sh test/load/figures.sh $(PARTS)
 
-fuzz: ## every fuzz test for FUZZTIME each
-	@set -e; packages=$$($(GO) list ./...); for package in $$packages; do \
-		for name in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
-			echo "$$package $$name"; \
-			$(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) $$package; \
-		done; \
-	done
-
 bench: ## benchmarks that match BENCH, for BENCHTIME each: under 4 minutes; docs/operate/performance.md
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchtime $(BENCHTIME) -timeout $(TIMEOUT) $(BENCHPKGS)
 
-# vuln looks at the standard library that is released.
-vuln image: export GOTOOLCHAIN = $(RELEASE_GO)
+##@ Installing and releasing
 
-# Never from the cache: it does not see files outside of the module of the tools.
-# With -v, so that a vulnerability without a fix is seen.
-vuln: ## known vulnerabilities in the program, by the database that tools/go.mod pins
-	cd tools && nice -n 19 $(GO) test -count 1 -v -timeout $(IDLETIMEOUT) ./vuln
+# DESTDIR=dir puts the files there and does not touch this machine.
+install: ## build and install the program into PREFIX, and as root its systemd service; docs/start/install.md
+	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" sh packaging/scripts/install.sh "$(DESTDIR)" "$(PREFIX)"
 
 # The image is built from the binary alone: nothing is pulled.
 image: ## make the container image IMAGE with ENGINE; docs/start/install.md
 	GO="$(GO)" sh packaging/scripts/image.sh "$(ENGINE)" "$(IMAGE)" "$(VERSION)"
-
-releases: ## upgrade clusters of every release, built from the history; check has only the latest
-	cd test && $(GO) test ./releases -v -count 1 -timeout $(TIMEOUT) -older
 
 golden: ## write the golden data directories and backups of a release: COMMIT=abc1234
 	@[ -n "$(COMMIT)" ] || { echo "give it a release: make golden COMMIT=abc1234"; exit 1; }
@@ -309,14 +328,11 @@ publish: ## push the images of bin/release to their registry
 # Not a part of check. It needs what install-test needs, Docker, and: apt install docker-registry
 # openssh-client rpm qemu-user-static
 release-test: ## build a release twice, verify it, publish it on loopback, and follow the README with its deb and image
-	cd test && $(GO) test ./install -install -release -run Release -v -count 1 -timeout 1h
-
-workflows: ## lint the GitHub workflows
-	cd tools/workflows && $(GO) tool actionlint
+	cd test && $(GO) test ./install -run Release -v -count 1 -timeout 1h
 
 # Not a part of check: it needs root and nginx, and the first run compiles goreleaser.
 install-test: ## install from a git URL, the deb and the archive, in namespaces, and protect a service
-	cd test && $(GO) test ./install -install -v -count 1 -timeout 1h
+	cd test && $(GO) test ./install -v -count 1 -timeout 1h
 
 # Not a part of check: it needs root, an engine and debootstrap, and asks a mirror of Debian.
 package-test: ## deb and rpm under a running systemd, in containers; docs/start/install.md

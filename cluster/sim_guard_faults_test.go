@@ -34,7 +34,7 @@ func simulateGuards(t *testing.T, profiles []profile, enough func(*guardTally) b
 	withoutRaceDetector(t)
 	t.Parallel()
 	if newClientGuard == nil {
-		if *testkit.Exhaustive {
+		if testkit.Exhaustive.Chosen() {
 			t.Fatal("this test needs go test -overlay " + guardOverlay)
 		}
 		t.Skip("make exhaustive runs it")

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"flag"
 	"fmt"
 	"hash/maphash"
 	"math/rand/v2"
@@ -35,10 +34,8 @@ func largeCASizes() []size {
 	}
 }
 
-var caLarge = flag.Bool("ca.large", false, "search the large sizes of a rotation of the CA, too: a minute")
-
 func caLimit() int {
-	if !*testkit.Exhaustive {
+	if !testkit.Exhaustive.Chosen() {
 		return 3_000
 	}
 	return 20_000_000
@@ -47,7 +44,7 @@ func caLimit() int {
 func TestNoOrderOfARotationSeparatesMembers(t *testing.T) {
 	t.Parallel()
 	list := caSizes()
-	if *caLarge {
+	if testkit.Large.Chosen() {
 		list = append(list, largeCASizes()...)
 	}
 	for _, z := range list {
@@ -55,7 +52,7 @@ func TestNoOrderOfARotationSeparatesMembers(t *testing.T) {
 			t.Parallel()
 			f := newCASearch(t, z).explore(caLimit())
 			t.Logf("%s: %d states", z.name, f.states)
-			if f.why != "" || f.cut && *testkit.Exhaustive {
+			if f.why != "" || f.cut && testkit.Exhaustive.Chosen() {
 				t.Errorf("cut off: %v%s", f.cut, tellCA(f))
 			}
 		})
@@ -68,7 +65,7 @@ func TestNoRandomWalkThroughRotationsSeparatesMembers(t *testing.T) {
 	testkit.Long(t)
 	x := newCASearch(t, size{members: 3, newNodes: 1, gone: 1, authorities: 3, rotations: 3, restarts: true, held: true})
 	walks, states := 100, 0
-	if !*testkit.Exhaustive {
+	if !testkit.Exhaustive.Chosen() {
 		walks = 5
 	}
 	for seed := range uint64(walks) {
@@ -102,7 +99,7 @@ func TestEachWrongRotationSeparatesMembers(t *testing.T) {
 			switch {
 			case f.why != "":
 				t.Logf("%s: %d steps, %d states%s", z.wrong, len(f.story)-1, f.states, tellCA(f))
-			case f.cut && !*testkit.Exhaustive:
+			case f.cut && !testkit.Exhaustive.Chosen():
 				t.Logf("not among the first %d states; `make exhaustive` searches the rest", f.states)
 			default:
 				t.Errorf("nothing is found in %d states", f.states)

@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -19,8 +18,6 @@ import (
 	"jeton/internal/integrity"
 	"jeton/internal/testing/testkit"
 )
-
-var everyBit = flag.Bool("every-bit", false, "flip every bit of a log, instead of those near the start of each page")
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -90,9 +87,9 @@ func TestNoFlippedBitChangesTheLogOrTheVoteUnnoticed(t *testing.T) {
 	file, err := os.OpenFile(path, os.O_WRONLY, 0)
 	must(t, err)
 	defer file.Close()
-	noticed := 0
+	noticed, everyBit := 0, testkit.Damage.Chosen()
 	for at := range len(bytes.TrimRight(data, "\x00")) {
-		if at%os.Getpagesize() >= 200 && !*everyBit {
+		if at%os.Getpagesize() >= 200 && !everyBit {
 			continue
 		}
 		for _, changed := range []byte{1, 2, 4, 8, 16, 32, 64, 128, 0} {

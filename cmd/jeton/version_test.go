@@ -12,7 +12,7 @@ import (
 
 // The program of this test has only version.go, because all of Jeton takes seconds to link.
 func TestEveryWayOfBuildingReportsTheVersionAndTheCommit(t *testing.T) {
-	testkit.Slow(t)
+	testkit.OnlyIn(t, testkit.Slow)
 	t.Parallel()
 	clone := t.TempDir()
 	shell := func(script string) string {

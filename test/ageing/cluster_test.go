@@ -53,7 +53,7 @@ func startRelease(t *testing.T, path string, chart chart, settings ...string) *c
 	testkit.WriteFile(t, secret, rand.Text()+rand.Text())
 	settings = append(settings, "discovery.seed_hosts="+strings.Join(seeds, ","), "cluster.join_secret_file="+secret,
 		"xpack.security.authc.token.enabled=true", "backup.interval=1m", fmt.Sprint("backup.keep=", chart.backupsKept))
-	if *percent == 0 { // the short forms share the machine with other tests, which can stall a node for seconds
+	if !testkit.Ageing.Chosen() { // the short forms share the machine with other tests, which can stall a node for seconds
 		settings = append(settings, "auth.timeout=20s")
 	}
 	for _, n := range c.nodes {

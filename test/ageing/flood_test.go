@@ -19,7 +19,7 @@ func TestAFloodOfEditsHarmsNoOtherTeam(t *testing.T) {
 	c := startCluster(t, readChart(t))
 	greedy, other := &flood{team: c.newTeam("greedy")}, c.newTeam("shop")
 	writers := len(c.nodes)
-	if *percent > 0 {
+	if testkit.Ageing.Chosen() {
 		writers *= 4
 	}
 

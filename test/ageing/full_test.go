@@ -19,14 +19,14 @@ const spaceLeft = 20 * mib
 func TestFullDisksStopOnlyWhatCanWait(t *testing.T) {
 	t.Parallel()
 	chart := readChart(t)
-	if *percent == 0 {
+	if !testkit.Ageing.Chosen() {
 		chart.volume = 128 * mib // a full volume takes its size in memory
 	}
 	survivesFullDisks(t, startCluster(t, chart))
 }
 
 func TestFullDisksWithoutRoomForASnapshot(t *testing.T) {
-	longFormOnly(t)
+	testkit.OnlyIn(t, testkit.Ageing)
 	c := startCluster(t, readChart(t))
 	lacksLargeSnapshot := func(n *node) bool {
 		_, snapshot := n.peaks()
@@ -64,7 +64,7 @@ func survivesFullDisks(t *testing.T, c *cluster) {
 	}
 	for _, n := range c.nodes {
 		c.waitForWarning("the disk of path.data at " + n.Name)
-		if *percent > 0 { // the next backup can be a minute away
+		if testkit.Ageing.Chosen() { // the next backup can be a minute away
 			c.waitForWarning("scheduled backups fail at " + n.Name)
 		}
 	}
@@ -79,7 +79,7 @@ func survivesFullDisks(t *testing.T, c *cluster) {
 		shop.work()
 	}
 	testkit.Eventually(t, "the statistics to have every call", func() bool { return c.storeCalls() == shop.rounds*len(c.nodes) })
-	if *percent == 0 { // the long form rolls the audit log over
+	if !testkit.Ageing.Chosen() { // the long form rolls the audit log over
 		testkit.Eventually(t, "the audit events that have waited", func() bool { return c.node(1).hasAuditedChange(`"round1"`) })
 	} else {
 		testkit.EventuallyWithin(t, backupPatience, "backups to resume, and the warnings to end", func() bool {

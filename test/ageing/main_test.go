@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	percent     = flag.Int("ageing.percent", 0, "run the long forms, at this percentage of their full length")
+	percent     = flag.Int("ageing.percent", 100, "the length of the long forms, as a percentage")
 	programFlag = flag.String("ageing.program", "", "test this program, such as an earlier release, instead of building one")
 )
 
@@ -59,13 +59,11 @@ func enterNamespaces() error {
 }
 
 // length returns how often a test repeats its step.
-func length(short, full int) int { return max(short, full**percent/100) }
-
-func longFormOnly(t *testing.T) {
-	t.Helper()
-	if *percent == 0 {
-		t.Skip("`make ageing` runs it")
+func length(short, full int) int {
+	if !testkit.Ageing.Chosen() {
+		return short
 	}
+	return max(short, full**percent/100)
 }
 
 func must(t *testing.T, err error) {

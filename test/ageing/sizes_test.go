@@ -7,12 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/testkit"
+
 	"golang.org/x/sync/errgroup"
 )
 
 // TestSizesOfManyTokens logs the figures for the manual.
 func TestSizesOfManyTokens(t *testing.T) {
-	longFormOnly(t)
+	testkit.OnlyIn(t, testkit.Ageing)
 	chart := readChart(t)
 	chart.volume, chart.backupsKept = 4096*mib, 1 // a nearly full disk would change the figures
 	c := startCluster(t, chart)

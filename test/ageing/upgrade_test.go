@@ -18,7 +18,7 @@ import (
 const unboundedRelease = "a248c1ed"
 
 func TestAnInflatedLogStopsGrowingAfterAnUpgrade(t *testing.T) {
-	longFormOnly(t)
+	testkit.OnlyIn(t, testkit.Ageing)
 	c := startRelease(t, programtest.Release(t, unboundedRelease), readChart(t))
 	shop, edits := &flood{team: c.newTeam("shop")}, wave{edits: 200, writers: 1, services: 1}
 	must(t, shop.repeat(edits))
@@ -45,7 +45,7 @@ func TestAnInflatedLogStopsGrowingAfterAnUpgrade(t *testing.T) {
 
 // The steps are those of docs/operate/disk.md#a-full-disk.
 func TestTheRunbookRevivesAClusterWhoseLogHasFilledItsDisks(t *testing.T) {
-	longFormOnly(t)
+	testkit.OnlyIn(t, testkit.Ageing)
 	chart := readChart(t)
 	chart.volume = 100 * mib
 	c := startRelease(t, programtest.Release(t, unboundedRelease), chart)

@@ -23,7 +23,7 @@ type week struct {
 }
 
 func planWeek() week {
-	if *percent == 0 { // the longest name ages the log four times as fast
+	if !testkit.Ageing.Chosen() { // the longest name ages the log four times as fast
 		return week{rule: strings.Repeat("x", 256), cycle: 12, minutes: 5 * 12}
 	}
 	return week{rule: "callers", cycle: 48, minutes: length(5*48, 7*24*60)}
@@ -64,7 +64,7 @@ func TestAWeekOfTrafficLeavesDiskAndStartBounded(t *testing.T) {
 	}
 
 	compareStarts(t, "allocated memory", firstDay.allocated, lastDay.allocated)
-	if *percent > 0 { // even processor time depends on what else the machine does
+	if testkit.Ageing.Chosen() { // even processor time depends on what else the machine does
 		compareStarts(t, "processor time", firstDay.times, lastDay.times)
 	}
 	testkit.Eventually(t, "a renewal", func() bool {

@@ -4,15 +4,14 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os/exec"
 	"strings"
 	"testing"
 	"time"
-)
 
-var runFlag = flag.Bool("compose", false, "start docker-compose.yml on the Docker engine of this machine: minutes")
+	"jeton/internal/testing/testkit"
+)
 
 // root is the repository's.
 const root = "../.."
@@ -21,9 +20,7 @@ const root = "../.."
 // the Compose program: version 2 is a plugin of docker, version 1 a program of its own.
 func needEngine(t *testing.T) (compose []string) {
 	t.Helper()
-	if !*runFlag {
-		t.Skip("make compose-test runs it")
-	}
+	testkit.OnlyIn(t, testkit.Compose)
 	const not = "docker-compose.yml was NOT tried: "
 	if err := answers("docker", "version", "--format", "{{.Server.Version}}"); err != nil {
 		t.Skipf(not+"no Docker engine answers here: %v", err)

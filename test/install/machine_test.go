@@ -1,7 +1,6 @@
 package install
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"strings"
@@ -10,8 +9,6 @@ import (
 
 	"jeton/internal/testing/testkit"
 )
-
-var runFlag = flag.Bool("install", false, "install Jeton in namespaces: needs root, and takes minutes")
 
 // shell runs a script on this machine, and returns what it printed to stdout.
 func shell(t *testing.T, dir, script string, args ...string) string {
@@ -29,9 +26,7 @@ func shell(t *testing.T, dir, script string, args ...string) string {
 // publish commits the working copy to a new repository, and returns its URL.
 func publish(t *testing.T) string {
 	t.Helper()
-	if !*runFlag {
-		t.Skip("make install-test runs this")
-	}
+	testkit.OnlyIn(t, testkit.Install)
 	if os.Geteuid() != 0 {
 		t.Fatal("this test needs root, for its namespaces")
 	}

@@ -1,7 +1,6 @@
 package install
 
 import (
-	"flag"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -13,8 +12,6 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-var releaseFlag = flag.Bool("release", false, "build and publish a whole release: needs Docker and docker-registry")
-
 // reportedVersion is how `jeton version` must begin if the program was built in the clone.
 func reportedVersion(t *testing.T, clone string) string {
 	t.Helper()
@@ -23,9 +20,7 @@ func reportedVersion(t *testing.T, clone string) string {
 
 func TestAReleaseIsPublishedAndInstalled(t *testing.T) {
 	source := publish(t)
-	if !*releaseFlag {
-		t.Skip("make release-test runs this")
-	}
+	testkit.OnlyIn(t, testkit.Release)
 	repository, keys := startRegistry(t)+"/jeton", t.TempDir()
 	shell(t, keys, `ssh-keygen -q -t ed25519 -N '' -f key; echo "jeton $(cat key.pub)" >allowed_signers`)
 	// build makes the release in a new clone, after a command that changes the machine.

@@ -15,9 +15,7 @@ import (
 )
 
 func TestUnderSystemd(t *testing.T) {
-	if !*runFlag {
-		t.Skip("make install-test runs this")
-	}
+	testkit.OnlyIn(t, testkit.Install)
 	if _, err := os.Stat("/usr/lib/systemd/systemd"); err != nil || os.Geteuid() != 0 {
 		t.Skip("this test needs root and systemd's programs")
 	}

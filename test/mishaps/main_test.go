@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	baseline    = flag.String("mishaps.baseline", "", "run the table, and compare it with the release of this commit")
+	baseline    = flag.String("mishaps.baseline", "66b49c23", "compare with the release of this commit; the default is the last release without self-repair")
 	programFlag = flag.String("mishaps.program", "", "test this program instead of building one")
 )
 

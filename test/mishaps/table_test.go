@@ -75,9 +75,7 @@ func rows() (all []*row) {
 }
 
 func TestMishaps(t *testing.T) {
-	if *baseline == "" {
-		t.Skip("`make mishaps` runs it")
-	}
+	testkit.OnlyIn(t, testkit.Mishaps)
 	enterNamespaces(t)
 	if *programFlag == "" {
 		*programFlag = programtest.MustBuild(t)

@@ -1,6 +1,10 @@
 package model
 
-import "testing"
+import (
+	"testing"
+
+	"jeton/internal/testing/testkit"
+)
 
 // guarded returns the basis of the scenarios with a guard: one term, the shortest leases, and
 // B as the lender.
@@ -71,12 +75,12 @@ func guardFaults() []fault {
 func TestNoGuardAdmitsARevokedToken(t *testing.T) {
 	t.Parallel()
 	list := guardScenarios()
-	if *large {
+	if testkit.Large.Chosen() {
 		list = append(list, largeGuardScenarios()...)
 	}
 	for _, sc := range list {
 		t.Run(sc.name, func(t *testing.T) {
-			if !*large {
+			if !testkit.Large.Chosen() {
 				t.Parallel()
 			}
 			m := newModel(sc, "")

@@ -1,13 +1,12 @@
 package model
 
 import (
-	"flag"
 	"fmt"
 	"testing"
 	"time"
-)
 
-var large = flag.Bool("model.large", false, "also search the large scenarios: takes minutes and gigabytes")
+	"jeton/internal/testing/testkit"
+)
 
 // searchAll searches the whole scenario.
 func searchAll(t *testing.T, f fault) result[action] {
@@ -30,12 +29,12 @@ func searchSpace[S any, A step](t *testing.T, m space[S, A]) result[A] {
 func TestNoStateBreaksAGuarantee(t *testing.T) {
 	t.Parallel()
 	list := scenarios()
-	if *large {
+	if testkit.Large.Chosen() {
 		list = append(list, largeScenarios()...)
 	}
 	for _, sc := range list {
 		t.Run(sc.name, func(t *testing.T) {
-			if !*large {
+			if !testkit.Large.Chosen() {
 				t.Parallel() // the large ones need all of the memory
 			}
 			noCounterexample(t, fault{in: sc})
@@ -67,12 +66,12 @@ func TestEachWrongVariantBreaksAGuarantee(t *testing.T) {
 func TestSomeRulesAreCoveredByOthers(t *testing.T) {
 	t.Parallel()
 	list := harmless()
-	if *large {
+	if testkit.Large.Chosen() {
 		list = append(list, largeHarmless()...)
 	}
 	for _, f := range list {
 		t.Run(string(f.wrong), func(t *testing.T) {
-			if !*large {
+			if !testkit.Large.Chosen() {
 				t.Parallel()
 			}
 			noCounterexample(t, f)

@@ -3,6 +3,8 @@ package model
 import (
 	"slices"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 // outages returns the basis of the scenarios of outages: one node, no guard, and the shortest times.
@@ -61,12 +63,12 @@ func outageScenarios() []outageScenario {
 func TestAnOutageAdmitsARevokedTokenOnlyAsWarned(t *testing.T) {
 	t.Parallel()
 	list := outageScenarios()
-	if *large {
+	if testkit.Large.Chosen() {
 		list = append(list, outages("late writes with a guard", sessions(1), longer, oneRestart, lateWrites))
 	}
 	for _, sc := range list {
 		t.Run(sc.name, func(t *testing.T) {
-			if !*large {
+			if !testkit.Large.Chosen() {
 				t.Parallel()
 			}
 			m := newOutageModel(sc, "")

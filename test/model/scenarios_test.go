@@ -91,7 +91,7 @@ func scenarios() []scenario {
 	}
 }
 
-// largeScenarios are searched with -model.large only.
+// largeScenarios are searched with SUITES=large only.
 func largeScenarios() []scenario {
 	return []scenario{
 		small("clock drift and a longer lease", clocks, length(3, 1)),

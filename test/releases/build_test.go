@@ -1,10 +1,10 @@
 package releases
 
 import (
-	"flag"
 	"testing"
 
 	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 )
 
 // The commits of the releases.
@@ -26,13 +26,11 @@ const (
 
 const repository = "../.."
 
-var withOlder = flag.Bool("older", false, "also test the releases before the latest, which take long to compile")
-
 // release returns the program of a commit.
 func release(t *testing.T, commit string, tags ...string) string {
 	t.Helper()
-	if commit != latestRelease && !*withOlder && *golden == "" {
-		t.Skip("older releases are tested by `make releases`")
+	if commit != latestRelease && *golden == "" {
+		testkit.OnlyIn(t, testkit.Releases)
 	}
 	return programtest.Release(t, commit, tags...)
 }

@@ -92,9 +92,7 @@ func (w *world) routes(t *testing.T) []string {
 
 // The rows run one after another, because they measure the heap of this process.
 func TestATeamCanHarmOnlyItself(t *testing.T) {
-	if !*testkit.Exhaustive {
-		t.Skip("make exhaustive runs it")
-	}
+	testkit.OnlyIn(t, testkit.Exhaustive)
 	testkit.Virtual(t, func(t *testing.T) {
 		w, played := newWorld(t), rowsByRoute()
 		other := w.newBystander(t)

@@ -53,7 +53,7 @@ func (f *farm) revokeAt(nodes ...*programtest.Process) {
 }
 
 func TestAClusterAndItsMachinesRestartWhileTheResolverIsSilent(t *testing.T) {
-	testkit.Slow(t)
+	testkit.OnlyIn(t, testkit.Slow)
 	if testing.Short() {
 		t.Skip("takes long: go test -short leaves it out")
 	}

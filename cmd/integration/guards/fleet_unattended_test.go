@@ -5,7 +5,6 @@ package guards_test
 import (
 	"bufio"
 	"context"
-	"flag"
 	"fmt"
 	"io"
 	"net"
@@ -25,8 +24,6 @@ import (
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
-
-var unattended = flag.Bool("fleet", false, "run the long stories with real processes")
 
 // farm is nodes with names and TLS, and services that each have a guard and a caller's proxy. All are
 // processes.
@@ -287,9 +284,7 @@ func (f *farm) named(parts ...string) {
 
 // runLong plays a story that only `make fleet` runs.
 func runLong(t *testing.T, story func(*dnstest.Server)) {
-	if !*unattended {
-		t.Skip("make fleet runs it")
-	}
+	testkit.OnlyIn(t, testkit.Fleet)
 	defer func() {
 		if t.Skipped() {
 			t.Error("make fleet needs Linux, unshare, iproute2 and user namespaces")

@@ -139,7 +139,7 @@ var brokenEstates = []struct {
 }
 
 func TestEveryViewShowsTheSameFindingsAndTheirRemediesWork(t *testing.T) {
-	testkit.Slow(t)
+	testkit.OnlyIn(t, testkit.Slow)
 	t.Parallel()
 	for _, broken := range brokenEstates {
 		t.Run(broken.name, func(t *testing.T) {

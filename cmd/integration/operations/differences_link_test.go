@@ -56,7 +56,7 @@ func TestAReplicaCatchesUpOverASlowLink(t *testing.T) {
 
 func TestAMemberJoinsOverASlowLink(t *testing.T) {
 	t.Parallel()
-	testkit.Slow(t)
+	testkit.OnlyIn(t, testkit.Slow)
 	testkit.Virtual(t, func(t *testing.T) {
 		w := startWithGates(t, 1)
 		w.storeLargestRoles(40) // the member needs a snapshot, and at least eight entries after it

@@ -44,7 +44,7 @@ func TestRequestsAreServedWhileTheLogIsBlocked(t *testing.T) {
 
 // The log has the names of unreachable members, and none of Raft's own lines.
 func TestTheLogReportsEachUnreachableNodeOnce(t *testing.T) {
-	testkit.Slow(t)
+	testkit.OnlyIn(t, testkit.Slow)
 	t.Parallel()
 	testkit.Long(t)
 	nodes := programtest.StartThree(t)

@@ -60,7 +60,7 @@ func runInstalled(t *testing.T, program string, args ...string) programtest.Outc
 }
 
 func TestOtherProgramsVerifyAGuardWithItsServicesRoot(t *testing.T) {
-	testkit.Slow(t)
+	testkit.OnlyIn(t, testkit.Slow)
 	t.Parallel()
 	testkit.Long(t)
 	node := programtest.NewProcess(t, "node0")

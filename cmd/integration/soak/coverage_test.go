@@ -24,7 +24,7 @@ import (
 
 // TestFixedSeeds also fails if a feature has skipped the model: see checkDrawn.
 func TestFixedSeeds(t *testing.T) {
-	testkit.Slow(t)
+	testkit.OnlyIn(t, testkit.Slow)
 	total, ofEstate := new(tally), new(tally)
 	t.Run("runs", func(t *testing.T) {
 		start := func(name string, runOf func(*testing.T) *run) {

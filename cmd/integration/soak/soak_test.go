@@ -124,8 +124,9 @@ func (r *run) report(t *testing.T, advice string) *run {
 
 // TestSoak runs new seeds of both drivers, for as long as the flags say.
 func TestSoak(t *testing.T) {
+	testkit.OnlyIn(t, testkit.Soak)
 	if *soakRuns == 0 && *soakTime == 0 {
-		t.Skip("make soak runs it")
+		*soakRuns = 1
 	}
 	first := *firstSeed
 	if first == 0 {

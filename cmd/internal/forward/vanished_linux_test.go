@@ -38,7 +38,7 @@ func (s *service) vanish(t *testing.T) {
 // Their limit is above the promised 30 seconds, for a busy machine; Linux alone would take 15 minutes.
 func TestAVanishedServiceIsNoticed(t *testing.T) {
 	testkit.Long(t)
-	testkit.Slow(t)
+	testkit.OnlyIn(t, testkit.Slow)
 	t.Parallel()
 	call := func(http2 bool, contentType string) func(*testing.T) {
 		return func(t *testing.T) {

@@ -56,7 +56,7 @@ func run(t *testing.T, story func(*Server), started func()) {
 	testkit.WriteFile(t, filepath.Join(dir, "nsswitch.conf"), "hosts: files dns\n")
 	isolated := func(program string) *exec.Cmd {
 		cmd := exec.CommandContext(t.Context(), "unshare", "--map-root-user", "--net", "--mount", "--propagation", "private", "sh", "-c", setup, dir, program)
-		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "TMPDIR=" + os.TempDir(), "SLOW_TESTS=" + os.Getenv("SLOW_TESTS"), insideEnv + "=" + dir}
+		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "TMPDIR=" + os.TempDir(), testkit.SuitesVariable + "=" + os.Getenv(testkit.SuitesVariable), insideEnv + "=" + dir}
 		return cmd
 	}
 	if out, err := isolated("true").CombinedOutput(); err != nil {

@@ -4,34 +4,11 @@ package testkit
 import (
 	"bytes"
 	"context"
-	"flag"
-	"os"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 )
-
-// Long skips the test under `go test -short`. `make check` runs every test of the main module,
-// and then the short ones again with the race detector, under which a cluster of whole nodes
-// needs several times the processor.
-func Long(t testing.TB) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("takes long: go test -short leaves it out")
-	}
-}
-
-// Slow skips one of the slowest tests, unless SLOW_TESTS is set, as it is for every target of make.
-func Slow(t testing.TB) {
-	t.Helper()
-	if os.Getenv("SLOW_TESTS") == "" {
-		t.Skip("slow: run make test, or set SLOW_TESTS=1")
-	}
-}
-
-// Exhaustive is set by `make exhaustive`, which runs the searches that take too long for `go test ./...`.
-var Exhaustive = flag.Bool("exhaustive", false, "run the exhaustive searches, as `make check` does")
 
 // Within returns a context that ends after d.
 func Within(t testing.TB, d time.Duration) context.Context {

@@ -1,0 +1,63 @@
+package testkit
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// SuitesVariable lists the suites that run in addition to the usual tests, separated by commas or spaces.
+const SuitesVariable = "SUITES"
+
+// Suite is a set of tests, or of longer forms of tests, that a plain `go test` leaves out.
+type Suite string
+
+// Every target of make chooses Slow, and none chooses Large. Each other suite has a target of its name.
+const (
+	Slow       Suite = "slow"
+	Large      Suite = "large"
+	Ageing     Suite = "ageing"
+	Compose    Suite = "compose-test"
+	Damage     Suite = "damage"
+	Exhaustive Suite = "exhaustive"
+	Fleet      Suite = "fleet"
+	Install    Suite = "install-test"
+	Mishaps    Suite = "mishaps"
+	Release    Suite = "release-test"
+	Releases   Suite = "releases"
+	Soak       Suite = "soak"
+)
+
+var suites = []Suite{Slow, Large, Ageing, Compose, Damage, Exhaustive, Fleet, Install, Mishaps, Release, Releases, Soak}
+
+// Chosen reports whether SUITES names the suite. It panics at an unknown name, because a run with a
+// misspelled suite would pass without that suite's tests.
+func (s Suite) Chosen() bool {
+	names := strings.Fields(strings.ReplaceAll(os.Getenv(SuitesVariable), ",", " "))
+	for _, name := range names {
+		if !slices.Contains(suites, Suite(name)) {
+			panic(fmt.Sprintf("%s has the unknown suite %q; choose from %s", SuitesVariable, name, suites))
+		}
+	}
+	return slices.Contains(names, string(s))
+}
+
+// OnlyIn skips the test unless the suite is chosen.
+func OnlyIn(t testing.TB, s Suite) {
+	t.Helper()
+	if !s.Chosen() {
+		t.Skipf("%s=%s runs it", SuitesVariable, s)
+	}
+}
+
+// Long skips the test under `go test -short`. `make check` runs every test of the main module,
+// and then the short ones again with the race detector, under which a cluster of whole nodes
+// needs several times the processor.
+func Long(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("takes long: go test -short leaves it out")
+	}
+}
