@@ -13,6 +13,7 @@ import (
 
 // TestEveryShortSequenceOfEvents walks the state machine from several starting points. After each sequence, it
 // compares whom the guard admits, and what it has reported, with a record of what the nodes have granted.
+// It also requires that a healthy node then gives the guard a lease.
 func TestEveryShortSequenceOfEvents(t *testing.T) {
 	const (
 		cached    = "open, renew, lend, receive"
@@ -27,11 +28,7 @@ func TestEveryShortSequenceOfEvents(t *testing.T) {
 		migrating,
 		migrating + ", migrate, inherit",
 	} {
-		var path []walkEvent
-		for name := range strings.SplitSeq(start, ", ") {
-			path = append(path, walkEvents[slices.IndexFunc(walkEvents, func(e walkEvent) bool { return e.name == name })])
-		}
-		explore(t, path, 4, seen)
+		explore(t, parseEvents(start), 4, seen)
 	}
 	for p := phaseConnecting; p <= phaseClosed; p++ {
 		if seen[p] == 0 {
@@ -41,10 +38,20 @@ func TestEveryShortSequenceOfEvents(t *testing.T) {
 	t.Logf("sequences by phase: %v", seen)
 }
 
+func parseEvents(names string) (events []walkEvent) {
+	for name := range strings.SplitSeq(names, ", ") {
+		events = append(events, walkEvents[slices.IndexFunc(walkEvents, func(e walkEvent) bool { return e.name == name })])
+	}
+	return events
+}
+
 // explore checks a sequence and all its continuations. It replays each from the start, so no state is copied.
 func explore(t *testing.T, path []walkEvent, depth int, seen map[phase]int) {
 	w := &walk{st: newGuardState(), now: instant{time.Hour, time.Unix(1e9, 0)}}
-	for _, e := range path {
+	for i, e := range path {
+		if !e.possible(w) {
+			t.Fatalf("after %v:\nthe event %q is not possible", path[:i], e.name)
+		}
 		e.apply(w)
 	}
 	seen[w.st.phase(w.now)]++
@@ -55,6 +62,9 @@ func explore(t *testing.T, path []walkEvent, depth int, seen map[phase]int) {
 		if depth > 0 && e.possible(w) {
 			explore(t, append(path, e), depth-1, seen)
 		}
+	}
+	if err := w.checkProgress(); err != nil { // last, because it applies more events
+		t.Fatalf("after %v:\n%v", path, err)
 	}
 }
 
@@ -369,6 +379,26 @@ func (w *walk) mustAskFirst() bool {
 		return w.now.boot-w.handedOver.boot < handoverTime
 	}
 	return w.leased() || w.withheld || w.current != w.fallback
+}
+
+// healthyEvents are what happens while a node is healthy. Responses in flight arrive before the migration. There are
+// two renewals, because the first may have been requested so long ago that its lease has expired.
+var healthyEvents = parseEvents("open, renew, renew, receive, inherit, migrate, inherit, migrated")
+
+// checkProgress applies the healthyEvents that are possible, and requires a lease unless the guard is closed.
+func (w *walk) checkProgress() error {
+	if w.closed {
+		return nil
+	}
+	for _, e := range healthyEvents {
+		if e.possible(w) {
+			e.apply(w)
+		}
+	}
+	if p := w.st.phase(w.now); p != phaseLeased {
+		return fmt.Errorf("healthy renewals leave the guard without a lease, in phase %d", p)
+	}
+	return w.mistake
 }
 
 func (w *walk) checkLease() error {
