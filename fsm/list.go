@@ -50,23 +50,23 @@ func (s *State) ApplicationPrivilegesOf(application string) iter.Seq[*Applicatio
 
 // listOf returns the records whose keys begin with prefix.
 func listOf[T keyed](t *tree[T], prefix string) List[T] {
-	first := t.before(prefix)
-	return List[T]{t.through(prefix) - first, func(i int) T { return t.at(first + i) }}
+	first := countBefore(t, prefix)
+	return List[T]{countThrough(t, prefix) - first, func(i int) T { return recordAt(t, first+i) }}
 }
 
-// before counts the records whose keys are smaller than key.
-func (t *tree[T]) before(key string) int {
-	return t.countUntil(func(k string) bool { return k >= key })
+// countBefore counts the records whose keys are smaller than key.
+func countBefore[T keyed](t *tree[T], key string) int {
+	return countUntil(t, func(k string) bool { return k >= key })
 }
 
-// through counts the records up to the last one whose key begins with prefix.
-func (t *tree[T]) through(prefix string) int {
-	return t.countUntil(func(k string) bool { return k > prefix && !strings.HasPrefix(k, prefix) })
+// countThrough counts the records up to the last one whose key begins with prefix.
+func countThrough[T keyed](t *tree[T], prefix string) int {
+	return countUntil(t, func(k string) bool { return k > prefix && !strings.HasPrefix(k, prefix) })
 }
 
 // countUntil counts the records before the first key for which reached is true. It must be true
 // for all later keys too.
-func (t *tree[T]) countUntil(reached func(key string) bool) (n int) {
+func countUntil[T keyed](t *tree[T], reached func(key string) bool) (n int) {
 	if t == nil {
 		return 0
 	}
@@ -81,12 +81,12 @@ func (t *tree[T]) countUntil(reached func(key string) bool) (n int) {
 }
 
 // sumOf adds the amounts of the records whose keys begin with prefix.
-func (t *tree[T]) sumOf(prefix string) int64 {
-	return t.sumOfFirst(t.through(prefix)) - t.sumOfFirst(t.before(prefix))
+func sumOf[T keyed](t *tree[T], prefix string) int64 {
+	return sumOfFirst(t, countThrough(t, prefix)) - sumOfFirst(t, countBefore(t, prefix))
 }
 
 // sumOfFirst adds the amounts of the first n records.
-func (t *tree[T]) sumOfFirst(n int) (sum int64) {
+func sumOfFirst[T keyed](t *tree[T], n int) (sum int64) {
 	if n == 0 {
 		return 0
 	}
@@ -103,8 +103,8 @@ func (t *tree[T]) sumOfFirst(n int) (sum int64) {
 	return sum
 }
 
-// at returns the record at a position.
-func (t *tree[T]) at(i int) T {
+// recordAt returns the record at a position.
+func recordAt[T keyed](t *tree[T], i int) T {
 	for t.children != nil {
 		children := t.children
 		for ; i >= children[0].size; children = children[1:] {

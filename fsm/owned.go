@@ -66,5 +66,5 @@ func (s *State) OAuthTokenList(username, realm string) List[*OAuthToken] {
 // and are neither invalidated nor expired at now, in Unix milliseconds. It takes logarithmic time.
 func (s *State) ValidAccessTokens(owner Owner, now int64) int {
 	untilNow := string(appendOwnerUntil(make([]byte, 0, 256), owner, now))
-	return s.byOwner.through(untilNow[:len(untilNow)-timeSize]) - s.byOwner.through(untilNow)
+	return countThrough(s.byOwner, untilNow[:len(untilNow)-timeSize]) - countThrough(s.byOwner, untilNow)
 }

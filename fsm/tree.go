@@ -12,6 +12,9 @@ import (
 //
 // It is a B-tree with all records in its leaves. A leaf has no separate keys, so a record costs
 // little more than its T, in memory and in each copy of the leaf.
+//
+// Its operations are functions to keep builds fast. Go compiles the methods of a generic type again,
+// for each type of record, in every package that uses State.
 type tree[T keyed] struct {
 	size     int        // records in the whole tree
 	sum      int64      // of their amounts; see amountOf
@@ -42,8 +45,8 @@ func (t *tree[T]) Len() int {
 	return t.size
 }
 
-// child is the position of the child that has the key, if any has it.
-func (t *tree[T]) child(key string) int {
+// childIndex is the position of the child that has the key, if any has it.
+func childIndex[T keyed](t *tree[T], key string) int {
 	i, first := slices.BinarySearch(t.keys, key)
 	if !first && i > 0 {
 		i--
@@ -51,12 +54,12 @@ func (t *tree[T]) child(key string) int {
 	return i
 }
 
-// search returns the position of the key in a leaf, or where it would be.
-func (t *tree[T]) search(key string) (i int, there bool) {
+// searchLeaf returns the position of the key in a leaf, or where it would be.
+func searchLeaf[T keyed](t *tree[T], key string) (i int, there bool) {
 	return slices.BinarySearchFunc(t.records, key, func(record T, key string) int { return strings.Compare(record.key(), key) })
 }
 
-func (t *tree[T]) width() int { return len(t.records) + len(t.children) }
+func widthOf[T keyed](t *tree[T]) int { return len(t.records) + len(t.children) }
 
 func get[T keyed](t *tree[T], key string) (T, bool) {
 	var none T
@@ -64,9 +67,9 @@ func get[T keyed](t *tree[T], key string) (T, bool) {
 		return none, false
 	}
 	for t.children != nil {
-		t = t.children[t.child(key)]
+		t = t.children[childIndex(t, key)]
 	}
-	i, there := t.search(key)
+	i, there := searchLeaf(t, key)
 	if !there {
 		return none, false
 	}
@@ -86,20 +89,20 @@ func putIn[T keyed](d *draft, t *tree[T], record T) *tree[T] {
 	if t == nil {
 		return leaf([]T{record})
 	}
-	if t = t.put(d, record.key(), record); t.width() > maxWidth {
-		return parent(t.split())
+	if t = putBelow(t, d, record.key(), record); widthOf(t) > maxWidth {
+		return parent(split(t))
 	}
 	return t
 }
 
-// put returns what replaces this node: the node itself, modified, if it belongs to the draft.
+// putBelow returns what replaces the node: the node itself, modified, if it belongs to the draft.
 // The caller splits the result if it is too wide.
-func (t *tree[T]) put(d *draft, key string, record T) *tree[T] {
+func putBelow[T keyed](t *tree[T], d *draft, key string, record T) *tree[T] {
 	if d == nil || t.draft != d {
-		t = t.copyFor(d)
+		t = copyFor(t, d)
 	}
 	if t.children == nil {
-		if i, there := t.search(key); there {
+		if i, there := searchLeaf(t, key); there {
 			t.sum -= amountOf(t.records[i])
 			t.records[i] = record
 		} else {
@@ -108,21 +111,21 @@ func (t *tree[T]) put(d *draft, key string, record T) *tree[T] {
 		t.sum += amountOf(record)
 		return t
 	}
-	i := t.child(key)
+	i := childIndex(t, key)
 	t.size, t.sum = t.size-t.children[i].size, t.sum-t.children[i].sum
-	t.children[i] = t.children[i].put(d, key, record)
+	t.children[i] = putBelow(t.children[i], d, key, record)
 	t.size, t.sum = t.size+t.children[i].size, t.sum+t.children[i].sum
 	switch {
-	case t.children[i].width() > maxWidth:
-		return parent(replace(t.children, i, i+1, t.children[i].split()...))
+	case widthOf(t.children[i]) > maxWidth:
+		return parent(replace(t.children, i, i+1, split(t.children[i])...))
 	case key <= t.keys[i]:
 		return parent(t.children)
 	}
 	return t
 }
 
-// copyFor returns a copy of the node that put may modify. put never modifies keys.
-func (t *tree[T]) copyFor(d *draft) *tree[T] {
+// copyFor returns a copy of the node that putBelow may modify. putBelow never modifies keys.
+func copyFor[T keyed](t *tree[T], d *draft) *tree[T] {
 	if t.children != nil {
 		return &tree[T]{draft: d, size: t.size, sum: t.sum, keys: t.keys, children: slices.Clone(t.children)}
 	}
@@ -161,25 +164,25 @@ func remove[T keyed](t *tree[T], key string) *tree[T] {
 	if _, there := get(t, key); !there {
 		return t
 	}
-	t = t.remove(key)
+	t = removeBelow(t, key)
 	for t != nil && len(t.children) == 1 {
 		t = t.children[0]
 	}
 	return t
 }
 
-// remove returns what replaces this node, which has the key: nil if nothing is left.
+// removeBelow returns what replaces the node, which has the key: nil if nothing is left.
 // Nodes that became narrow are not merged: they cost little, and may grow again.
-func (t *tree[T]) remove(key string) *tree[T] {
+func removeBelow[T keyed](t *tree[T], key string) *tree[T] {
 	if t.size == 1 {
 		return nil
 	}
 	if t.children == nil {
-		i, _ := t.search(key)
+		i, _ := searchLeaf(t, key)
 		return leaf(replace(t.records, i, i+1))
 	}
-	i := t.child(key)
-	if rest := t.children[i].remove(key); rest != nil {
+	i := childIndex(t, key)
+	if rest := removeBelow(t.children[i], key); rest != nil {
 		return parent(replace(t.children, i, i+1, rest))
 	}
 	return parent(replace(t.children, i, i+1))
@@ -198,7 +201,7 @@ func removeRange[T keyed](t *tree[T], prefix string) *tree[T] {
 		return leaf(rest)
 	}
 	// Only the first and the last of the children in the range can have other records too.
-	first := t.child(prefix)
+	first := childIndex(t, prefix)
 	last := first
 	for last+1 < len(t.keys) && strings.HasPrefix(t.keys[last+1], prefix) {
 		last++
@@ -242,8 +245,8 @@ func parent[T keyed](children []*tree[T]) *tree[T] {
 	return t
 }
 
-func (t *tree[T]) split() []*tree[T] {
-	half := t.width() / 2
+func split[T keyed](t *tree[T]) []*tree[T] {
+	half := widthOf(t) / 2
 	if t.children != nil {
 		return []*tree[T]{parent(slices.Clone(t.children[:half])), parent(slices.Clone(t.children[half:]))}
 	}
@@ -259,19 +262,19 @@ func replace[E any](list []E, i, end int, by ...E) []E {
 func walk[T keyed](t *tree[T], prefix string) iter.Seq[T] {
 	return func(yield func(T) bool) {
 		if t != nil {
-			t.ascend(prefix, func(record T) bool { return strings.HasPrefix(record.key(), prefix) && yield(record) })
+			ascend(t, prefix, func(record T) bool { return strings.HasPrefix(record.key(), prefix) && yield(record) })
 		}
 	}
 }
 
 // each yields all records in key order, and returns false if yield did.
-func each[T keyed](t *tree[T], yield func(T) bool) bool { return t == nil || t.ascend("", yield) }
+func each[T keyed](t *tree[T], yield func(T) bool) bool { return t == nil || ascend(t, "", yield) }
 
 // ascend yields everything from the first key on, until yield returns false.
-func (t *tree[T]) ascend(first string, yield func(T) bool) bool {
+func ascend[T keyed](t *tree[T], first string, yield func(T) bool) bool {
 	if t.children != nil {
-		for _, c := range t.children[t.child(first):] {
-			if !c.ascend(first, yield) {
+		for _, c := range t.children[childIndex(t, first):] {
+			if !ascend(c, first, yield) {
 				return false
 			}
 			first = "" // all later keys are larger
@@ -280,7 +283,7 @@ func (t *tree[T]) ascend(first string, yield func(T) bool) bool {
 	}
 	i := 0
 	if first != "" {
-		i, _ = t.search(first)
+		i, _ = searchLeaf(t, first)
 	}
 	return !slices.ContainsFunc(t.records[i:], func(record T) bool { return !yield(record) })
 }

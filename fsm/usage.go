@@ -24,7 +24,7 @@ const (
 
 // Usage returns the bytes of one kind that the owners with this prefix have. It takes logarithmic time.
 func (s *State) Usage(kind Usage, prefix string) int64 {
-	return s.tallies.sumOf(tallyKey(kind, prefix))
+	return sumOf(s.tallies, tallyKey(kind, prefix))
 }
 
 // Stored returns the bytes that count against a budget, for the owners with this prefix.

@@ -25,7 +25,7 @@ func TestATreeSumsAndRemovesAnyPrefix(t *testing.T) {
 				}
 				return inside
 			})
-			want(t, "sum of "+prefix, tallies.sumOf(prefix), sum)
+			want(t, "sum of "+prefix, sumOf(tallies, prefix), sum)
 			if tallies = removeRange(tallies, prefix); !slices.Equal(all(tallies), rest) || tallies.Len() != len(rest) {
 				t.Fatalf("%d records are left without %q, want %d", tallies.Len(), prefix, len(rest))
 			}
