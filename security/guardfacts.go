@@ -37,18 +37,24 @@ const (
 
 // guardState is everything on which a yes that a guard may cache depends. File tokens and people are not lent.
 type guardState struct {
-	*fsm.State
+	State *fsm.State // not embedded, or every importer would compile the promoted methods again
 	roles *rolefile.Roles
 }
+
+// Index implements lending.State.
+func (s guardState) Index() uint64 { return s.State.Index() }
+
+// Epoch implements lending.State.
+func (s guardState) Epoch() uint64 { return s.State.Epoch() }
 
 func guardChanges(before, after guardState) (names []string, all bool) {
 	if before.roles != after.roles {
 		return nil, true
 	}
-	names, all = after.ChangedSince(before.State)
+	names, all = after.State.ChangedSince(before.State)
 	cameOrWent := func(name string) bool {
-		_, was := before.Role(name)
-		_, is := after.Role(name)
+		_, was := before.State.Role(name)
+		_, is := after.State.Role(name)
 		return was != is
 	}
 	if slices.ContainsFunc(names, cameOrWent) {
@@ -78,7 +84,7 @@ func (t guardTerms) Outline() lending.Outline {
 
 // Holds implements lending.Fact.
 func (t guardTerms) Holds(state guardState) bool {
-	record, _ := state.Record(resource.Services.Name, t.record.Name)
+	record, _ := state.State.Record(resource.Services.Name, t.record.Name)
 	return t == termsIn(state.State, record)
 }
 
@@ -233,7 +239,7 @@ func (y *guardYes) Outline() lending.Outline { return y.outline }
 
 // Holds implements lending.Fact.
 func (y *guardYes) Holds(state guardState) bool {
-	if a, exists := state.ServiceAccount(y.account); y.unchecked || exists && len(a.Roles) > fewRoles {
+	if a, exists := state.State.ServiceAccount(y.account); y.unchecked || exists && len(a.Roles) > fewRoles {
 		return false
 	}
 	return y.hasSameCaller(state)

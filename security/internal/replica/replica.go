@@ -98,8 +98,12 @@ func (r *Replica) CatchUp(ctx context.Context) (view, error) {
 	return view{state}, err
 }
 
-// view is a state as a freshness.State.
-type view struct{ *fsm.State }
+// view is a state as a freshness.State. It does not embed the state: every importer would compile the promoted
+// methods again, because view is a type argument.
+type view struct{ State *fsm.State }
+
+// Epoch implements freshness.State.
+func (v view) Epoch() uint64 { return v.State.Epoch() }
 
 // Mode implements freshness.State.
 func (v view) Mode() freshness.Mode {
