@@ -163,6 +163,7 @@ func (s *Service) lend(session string, state *fsm.State, p *policy, b *basis, pr
 		yes.Valid, yes.Extends, yes.Pinned = s.timeLeft(presented.Expires), b.Access != "", imported && key.text != ""
 	}
 	fact.describe(who, budget, imported && key.text != "")
+	credential, ref := presented.credential, who.Token // keeps the two identities off the heap
 	yes.Loan = s.lender.Lend(session, termsIn(state, p.record), fact, func(swept guardState) bool {
 		if !fact.hasSameCaller(swept) {
 			return false
@@ -170,8 +171,8 @@ func (s *Service) lend(session string, state *fsm.State, p *policy, b *basis, pr
 		if !imported && !isJWT {
 			return true
 		}
-		same, err := presented.credential.identify(s.directory, swept.State)
-		return err == nil && same.Username == who.Username && *same.Token == *who.Token
+		same, err := credential.identify(s.directory, swept.State)
+		return err == nil && same.Username == fact.account && *same.Token == *ref
 	})
 	if yes.ID == 0 {
 		return lending.Yes{} // only the service's own guard may learn about its rules

@@ -33,6 +33,19 @@ type Guards interface {
 	Status() lending.Status
 }
 
+// guardLender is a *lending.Lender[guardState]. If Service had a field of that type, Go would compile the generic
+// methods again in every package that uses Service.
+type guardLender interface {
+	Guards
+	outage.Lender
+	Open(g lending.Guard, terms lending.Fact[guardState]) (session string, err error)
+	Lend(session string, terms, yes lending.Fact[guardState], holds func(guardState) bool) lending.Loan
+	Poll(ctx context.Context, chosen func(service string) bool) (late []lending.Guard)
+	BudgetOf(session string) string
+	ServicesOn(name string) []string
+	Disown()
+}
+
 // Lender returns the guards that borrow from this node's lease. It is for the program that runs the node.
 func (s *Service) Lender() Guards { return s.lender }
 

@@ -105,7 +105,7 @@ type Service struct {
 	servesTLS     bool
 	uses          *lastuse.Recorder
 	calls         *calls.Counter
-	lender        *lending.Lender[guardState]
+	lender        guardLender
 	outages       *outage.Keeper
 	fleet         *jetonfleet.Keeper
 	openTokens    openTokens
