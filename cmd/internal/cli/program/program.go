@@ -5,6 +5,7 @@ package program
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -43,7 +44,7 @@ func Main(version string) {
 // Run runs the command line and returns the exit code. args[0] is the name that the program
 // was called by. The end of ctx acts like SIGTERM.
 func Run(ctx context.Context, p *cli.Program, args []string) int {
-	root := Root(p)
+	var root *cobra.Command
 	switch strings.TrimSuffix(filepath.Base(args[0]), ".exe") {
 	case filetools.ServiceTokensTool:
 		root = filetools.ServiceTokensCommand(p, filetools.ServiceTokensTool)
@@ -51,12 +52,36 @@ func Run(ctx context.Context, p *cli.Program, args []string) int {
 		root = filetools.UsersCommand(p, filetools.UsersTool)
 	case filetools.ResetPasswordTool:
 		root = filetools.ResetPasswordToolCommand(p)
+	default:
+		root = rootFor(p, args[1:])
 	}
 	return p.Execute(ctx, root, args[1:])
 }
 
+// rootFor builds only the command that args begin with, because building all commands takes longer than
+// running most of them. Help, completion and the advice for an unknown command get the whole tree.
+func rootFor(p *cli.Program, args []string) *cobra.Command {
+	build := builders()
+	if len(args) == 0 || build[args[0]] == nil {
+		return Root(p)
+	}
+	root := emptyRoot(p)
+	root.AddCommand(build[args[0]](p))
+	return root
+}
+
 // Root is the command jeton, with all commands below it.
 func Root(p *cli.Program) *cobra.Command {
+	root, build := emptyRoot(p), builders()
+	var commands []*cobra.Command
+	for _, name := range slices.Sorted(maps.Keys(build)) {
+		commands = append(commands, build[name](p))
+	}
+	arrange(root, append(commands, manCommand(p)))
+	return root
+}
+
+func emptyRoot(p *cli.Program) *cobra.Command {
 	root := p.Group(&cobra.Command{
 		Use:   "jeton",
 		Short: "Control which program may call which service, and revoke that at once",
@@ -78,16 +103,25 @@ To use your company's cluster, run 'jeton login --url URL' with the address of a
 	})
 	root.Flags().Bool("version", false, "print the version") // cobra's own would also take -v, which elsewhere means verbose
 	root.SetVersionTemplate(versionLine(p))
-	arrange(root, append(record.Commands(p),
-		access.RoleCommand(p), access.UserCommand(p), access.WhoAmICommand(p), apply.ApplyCommand(p), apply.ExportCommand(p),
-		audit.AuditCommand(p), backup.BackupCommand(p), cluster.CACommand(p), cluster.NodeCommand(p), cluster.SettingsCommand(p),
-		filetools.ResetPasswordCommand(p), filetools.ServiceTokensCommand(p, "service-tokens"), filetools.UsersCommand(p, "users"),
-		fleet.Command(p), gateway.GatewayCommand(p), guard.Command(p), identity.Command(p), proxy.Command(p), record.BudgetCommand(p),
-		server.DevCommand(p), server.InitCommand(p), server.JoinSecretCommand(p), server.StartCommand(p), signin.LogoutCommand(p),
-		status.HealthCommand(p), status.ReadyCommand(p), status.StatusCommand(p), tokens.LoginCommand(p), tokens.TokenCommand(p),
-		versionCommand(p), manCommand(p),
-	))
 	return root
+}
+
+// builders returns the constructor of each top-level command, by the command's name.
+func builders() map[string]func(*cli.Program) *cobra.Command {
+	all := map[string]func(*cli.Program) *cobra.Command{
+		"role": access.RoleCommand, "user": access.UserCommand, "whoami": access.WhoAmICommand,
+		"apply": apply.ApplyCommand, "export": apply.ExportCommand, "audit": audit.AuditCommand, "backup": backup.BackupCommand,
+		"ca": cluster.CACommand, "node": cluster.NodeCommand, "settings": cluster.SettingsCommand, "budget": record.BudgetCommand,
+		"fleet": fleet.Command, "gateway": gateway.GatewayCommand, "guard": guard.Command, "enroll": identity.Command, "proxy": proxy.Command,
+		"dev": server.DevCommand, "init": server.InitCommand, "join-secret": server.JoinSecretCommand, "start": server.StartCommand,
+		"health": status.HealthCommand, "ready": status.ReadyCommand, "status": status.StatusCommand,
+		"login": tokens.LoginCommand, "logout": signin.LogoutCommand, "token": tokens.TokenCommand, "version": versionCommand,
+		"reset-password": filetools.ResetPasswordCommand,
+		"service-tokens": func(p *cli.Program) *cobra.Command { return filetools.ServiceTokensCommand(p, "service-tokens") },
+		"users":          func(p *cli.Program) *cobra.Command { return filetools.UsersCommand(p, "users") },
+	}
+	maps.Copy(all, record.Builders())
+	return all
 }
 
 // sections is the order of the help, which begins with what a new user needs.

@@ -25,18 +25,23 @@ var special = map[*resource.Kind]func(*group) *cobra.Command{
 	resource.RoleMappings: roleMappingCommand,
 }
 
-// Commands returns a command for each kind.
-func Commands(p *cli.Program) (all []*cobra.Command) {
+// Builders returns the constructor of each kind's command, by the command's name.
+func Builders() map[string]func(*cli.Program) *cobra.Command {
+	all := map[string]func(*cli.Program) *cobra.Command{}
 	for _, kind := range resource.Kinds {
-		g, build := &group{p: p, kind: kind}, special[kind]
-		if build == nil {
-			build = plainCommand
-		}
-		cmd := build(g)
-		g.flags.Register(cmd.PersistentFlags())
-		all = append(all, cmd)
+		all[kind.Command()] = func(p *cli.Program) *cobra.Command { return kindCommand(p, kind) }
 	}
 	return all
+}
+
+func kindCommand(p *cli.Program, kind *resource.Kind) *cobra.Command {
+	g, build := &group{p: p, kind: kind}, special[kind]
+	if build == nil {
+		build = plainCommand
+	}
+	cmd := build(g)
+	g.flags.Register(cmd.PersistentFlags())
+	return cmd
 }
 
 func plainCommand(g *group) *cobra.Command {
