@@ -170,7 +170,7 @@ type authenticator struct {
 	directory *directory
 	verifier  *slowhash.Verifier
 	uses      *lastuse.Recorder
-	// unknownUser is a hash of a random password. It is verified for users that do not
+	// unknownUser is a hash that no password matches. It is verified for users that do not
 	// exist, so that the response takes as long as for those that do.
 	unknownUser token.Hash
 	now         func() time.Time

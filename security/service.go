@@ -123,7 +123,7 @@ type Service struct {
 
 // New returns a Service. It fails if PasswordHashing fails.
 func New(c Config) (*Service, error) {
-	unknown, err := c.PasswordHashing.Hash(token.NewSecret())
+	unknown, err := c.PasswordHashing.Decoy()
 	if err != nil {
 		return nil, err
 	}

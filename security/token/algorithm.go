@@ -1,6 +1,7 @@
 package token
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"strconv"
@@ -62,6 +63,15 @@ func (a Algorithm) Hash(secret Secret) (Hash, error) {
 		return Hash{}, fmt.Errorf("hashing with %q: %w", a.name, err)
 	}
 	return ParseHash(text)
+}
+
+// Decoy returns a hash that matches no known secret, and takes as long to verify as the algorithm's real hashes.
+func (a Algorithm) Decoy() (Hash, error) {
+	if a.family != familyBcrypt {
+		return a.Hash(NewSecret())
+	}
+	// A random salt and checksum need no slow computation. bcrypt's alphabet includes that of rand.Text.
+	return ParseHash(fmt.Sprintf("$2a$%02d$%s", a.cost, rand.Text()+rand.Text()+rand.Text())[:bcryptLength])
 }
 
 func (a Algorithm) make(secret string) (string, error) {
