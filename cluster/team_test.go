@@ -23,6 +23,7 @@ func TestMain(m *testing.M) {
 		parallel = "4" // with more, nodes miss their heartbeats on two cores
 	}
 	_ = flag.Set("test.parallel", parallel)
+	testkit.Tune()
 	m.Run()
 }
 
@@ -53,6 +54,7 @@ type team struct {
 	*network
 	t       testing.TB
 	ca      peer.CA
+	pool    *x509.CertPool
 	timing  Timing
 	time    func() Reading
 	members []*member // in the order in which they came; stopped ones stay
@@ -80,7 +82,8 @@ type member struct {
 // newTeam bootstraps a cluster and lets others join, until it has size voters.
 func newTeam(t testing.TB, size int, tune ...func(*Timing)) *team {
 	t.Helper()
-	tm := &team{network: newNetwork(t), t: t, ca: newCA(t), timing: quick(), time: systemClock}
+	tm := &team{network: newNetwork(t), t: t, ca: newCA(t), pool: x509.NewCertPool(), timing: quick(), time: systemClock}
+	tm.pool.AppendCertsFromPEM(tm.ca.Certificate)
 	if testkit.IsVirtual(t) {
 		tm.time = testTime()
 	}
@@ -139,11 +142,7 @@ func keyPair(t testing.TB, cert peer.Certificate, key []byte) *tls.Certificate {
 	return &pair
 }
 
-func (tm *team) roots() *x509.CertPool {
-	pool := x509.NewCertPool()
-	pool.AppendCertsFromPEM(tm.ca.Certificate)
-	return pool
-}
+func (tm *team) roots() *x509.CertPool { return tm.pool }
 
 // fingerprint is the CA's.
 func (tm *team) fingerprint() string {
