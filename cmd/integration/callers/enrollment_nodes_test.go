@@ -94,7 +94,7 @@ func TestARemovalNamesTheProcessesThatItLeavesWithoutAnAddress(t *testing.T) {
 		said := s.admin.Succeeds("jeton node remove "+first.Name, "no member's address left", "shop/fixed", "shop/orders", "load balancer", "was removed")
 		_, unchecked, _ := strings.Cut(said.Stderr, "load balancer")
 		if strings.Contains(said.Stderr, "shop/follows") || !strings.Contains(unchecked, "shop/balanced") || strings.Count(unchecked, "connected") != 1 {
-			s.Errorf("the warning names the wrong processes:\n%s", said)
+			s.Errorf("the warning names the wrong processes:\n%s", said.Text())
 		}
 	})
 }

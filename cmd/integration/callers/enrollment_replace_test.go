@@ -43,7 +43,7 @@ func TestOnlyReplaceMovesRunningProcessesToADifferentCluster(t *testing.T) {
 				}
 				heard := strings.HasPrefix(staging.cluster.Nodes[0].URL(), "http:") // the guard no longer trusts the previous CA
 				if said := staging.admin.Succeeds("jeton token revoke shop/web/a"); heard && strings.Contains(said.Stderr, "may admit") {
-					t.Errorf("the guard has kept its outage time in the previous cluster:\n%s", said)
+					t.Errorf("the guard has kept its outage time in the previous cluster:\n%s", said.Text())
 				}
 				staging.wantStatus(http.StatusUnauthorized, staging.file(dirs["shop/web/a"], "token"))
 				staging.admin.Succeeds("jeton audit -o json", "authentication_failed") // so the search above would have found such a token

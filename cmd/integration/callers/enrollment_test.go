@@ -35,7 +35,7 @@ func TestAMachineMakesItsSecretAndItsLifetimeBeginsThen(t *testing.T) {
 		value := s.file(dir, "token")
 		s.wantStatus(http.StatusOK, value)
 		if strings.Contains(created.Text()+enrolled.Text(), value) || strings.Count(s.file(dir, "url"), "https://") != 3 {
-			s.Errorf("somebody has seen the secret, or the machine lacks a node: %s%s%s", created, enrolled, s.file(dir, "url"))
+			s.Errorf("somebody has seen the secret, or the machine lacks a node: %s%s%s", created.Text(), enrolled.Text(), s.file(dir, "url"))
 		}
 		for path, want := range map[string]os.FileMode{dir: 0o700, dir + "/token": 0o600} {
 			if info, err := os.Stat(path); err != nil || info.Mode().Perm() != want {
@@ -88,7 +88,7 @@ func TestASecondMachineIsRefusedAndReported(t *testing.T) {
 		m.Succeeds("jeton token renew --identity "+dir, "renewed")
 		m.Succeeds("jeton enroll "+dir, "already enrolled")
 		if status := s.admin.Succeeds("jeton status"); strings.Contains(status.Text(), "two holders") {
-			s.Fatalf("repeating the command counts as a second machine:\n%s", status)
+			s.Fatalf("repeating the command counts as a second machine:\n%s", status.Text())
 		}
 
 		time.Sleep(30 * time.Minute) // the string has expired too, but its owner must learn that somebody has used it

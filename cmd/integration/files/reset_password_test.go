@@ -284,7 +284,7 @@ func TestAnInterruptedResetDeletesItsHelper(t *testing.T) {
 		defer overdue.Stop()
 		testkit.Eventually(t, "the helper", func() error {
 			if all, err := filepath.Glob(filepath.Join(dir, "users")); err != nil || len(all) == 0 {
-				return fmt.Errorf("no users file: %v", err)
+				return fmt.Errorf("no users file: %w", err)
 			}
 			return nil
 		})

@@ -189,7 +189,7 @@ func pruningAsksFirst(a applying) {
 	}), strings.NewReader("y\n"))
 	var out strings.Builder
 	code := commandtest.Run(a.T, []string{"jeton", "apply", "-f", dir, "--prune"}, answer, &out, &out, a.Env)
-	a.Has(commandtest.Outcome{code, out.String(), ""}, exit.Failed, "stopped after 0 of 3 changes", "failed: delete account prune/b: somebody else changed it")
+	a.Has(commandtest.Outcome{Code: code, Stdout: out.String()}, exit.Failed, "stopped after 0 of 3 changes", "failed: delete account prune/b: somebody else changed it")
 	if !a.accepts(pruned) {
 		a.Error("the token was revoked without consent")
 	}

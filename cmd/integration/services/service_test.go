@@ -150,7 +150,7 @@ func TestAnAccountIsDeletedAtANodeWithoutDryRuns(t *testing.T) {
 	t.Parallel()
 	for _, response := range []string{`400 {"error":"no handler found"}`, `403 {"error":"denied"}`, `409 {"error":"feature level"}`} {
 		old := commandtest.NewStub(t, map[string]string{"POST /_jeton/config/_check": response, "DELETE /_security/service/a/b": `{"found":true}`})
-		if o := old.Run(t, "account", "delete", "a/b"); o != (commandtest.Outcome{exit.OK, "a/b was deleted\n", ""}) {
+		if o := old.Run(t, "account", "delete", "a/b"); o != (commandtest.Outcome{Code: exit.OK, Stdout: "a/b was deleted\n"}) {
 			t.Errorf("%s: %+v", response, o)
 		}
 	}
