@@ -26,6 +26,9 @@ func Main(m *testing.M) {
 		time.AfterFunc(limit-min(limit/10, 5*time.Second), func() { giveUp(limit) })
 	}
 	m.Run()
+	if err := shortenInputLog(); err != nil {
+		panic(err) // a truncated log must not reach the cache
+	}
 }
 
 func giveUp(limit time.Duration) {
