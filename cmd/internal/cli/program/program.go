@@ -73,11 +73,19 @@ func rootFor(p *cli.Program, args []string) *cobra.Command {
 // Root is the command jeton, with all commands below it.
 func Root(p *cli.Program) *cobra.Command {
 	root, build := emptyRoot(p), builders()
-	var commands []*cobra.Command
-	for _, name := range slices.Sorted(maps.Keys(build)) {
-		commands = append(commands, build[name](p))
+	for _, section := range sections {
+		root.AddGroup(&cobra.Group{ID: section.title, Title: section.title + ":"})
+		for name := range strings.FieldsSeq(section.commands) {
+			cmd := build[name](p)
+			cmd.GroupID = section.title
+			root.AddCommand(cmd)
+			delete(build, name)
+		}
 	}
-	arrange(root, append(commands, manCommand(p)))
+	for _, name := range slices.Sorted(maps.Keys(build)) { // help lists these as additional commands
+		root.AddCommand(build[name](p))
+	}
+	root.AddCommand(manCommand(p))
 	return root
 }
 
@@ -133,20 +141,6 @@ var sections = []struct{ title, commands string }{
 	{"Watch a cluster", "status fleet audit health ready"},
 	{"Run a cluster", "init start node backup ca settings join-secret"},
 	{"Edit a node's files", "reset-password service-tokens users"},
-}
-
-// arrange adds the commands to root. Those that no section names come last.
-func arrange(root *cobra.Command, commands []*cobra.Command) {
-	for _, section := range sections {
-		root.AddGroup(&cobra.Group{ID: section.title, Title: section.title + ":"})
-		for name := range strings.FieldsSeq(section.commands) {
-			i := slices.IndexFunc(commands, func(cmd *cobra.Command) bool { return cmd.Name() == name })
-			commands[i].GroupID = section.title
-			root.AddCommand(commands[i])
-			commands = slices.Delete(commands, i, i+1)
-		}
-	}
-	root.AddCommand(commands...)
 }
 
 var platform = runtime.GOOS + "/" + runtime.GOARCH
