@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testing/testkit"
-
 	"golang.org/x/sync/errgroup"
+
+	"jeton/internal/testing/testkit"
 )
 
 // TestSizesOfManyTokens logs the figures for the manual.

@@ -63,7 +63,7 @@ func upstreamCA(s shop) {
 		s.admin().Jeton(append(args, "--upstream-cacert", s.tokenFile)...).Expect(s.T, 1, "", "contains no PEM certificate")
 
 		testkit.WriteFile(s.T, file, wrong)
-		process := commandtest.Start(s.T, s.admin().Env[:1], append(args, "--upstream-cacert", file)...)
+		process := commandtest.Start(s.T, []string{"JETON_URL=" + s.url}, append(args, "--upstream-cacert", file)...)
 		url := process.Ready()
 		s.awaitStatus(url, http.StatusBadGateway, "Authorization", bearer)
 		process.WaitLogged("--upstream-cacert")

@@ -45,7 +45,7 @@ func TestAFileThatCannotBeReplacedSaysSoAtTheStart(t *testing.T) {
 				path := w.monthly(t, "stuck", "--renewable")
 				obstruct(t, path)
 				wantWarnedOnce(t, w.firstMinutes(t, nil, "--token-file", path), path+" cannot be replaced", advice)
-				testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", path), "is not due", "warning: "+path+" cannot be replaced", advice)
+				testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", path), "is not due", "warning: "+path+" cannot be replaced", advice)
 			})
 		})
 	}

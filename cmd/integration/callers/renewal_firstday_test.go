@@ -76,7 +76,7 @@ func TestATokenThatRenewsOrNeverExpiresCausesNoWarning(t *testing.T) {
 		w.admin(t).Must("token", "create", "shop/orders", "eternal", "--output-file", eternal)
 		before, err := os.Stat(renewable)
 		must(t, err)
-		logs := append(w.firstMinutes(t, nil, "--token-file", renewable), w.admin(t).Expect(0, "token", "renew", "--file", renewable))
+		logs := append(w.firstMinutes(t, nil, "--token-file", renewable), w.admin(t).Printed(0, "token", "renew", "--file", renewable))
 		for _, log := range append(logs, w.firstMinutes(t, []string{"JETON_TOKEN=" + valueIn(t, eternal)})...) {
 			if strings.Contains(log, "renewed") {
 				t.Error(log)

@@ -31,7 +31,7 @@ func TestAHolderRepeatsTheRenewalThatARestoreForgot(t *testing.T) {
 		}
 		renew := func(w world, code int, name string) string {
 			t.Helper()
-			return w.admin(t).Expect(code, "token", "renew", "--file", paths[name])
+			return w.admin(t).Printed(code, "token", "renew", "--file", paths[name])
 		}
 		must(t, os.Chmod(paths["plain"], 0o440))
 		backup := lost.backup(t)
@@ -49,7 +49,7 @@ func TestAHolderRepeatsTheRenewalThatARestoreForgot(t *testing.T) {
 
 		renew(w, 1, "plain") // a cluster that is still empty must not make the holder give up
 		time.Sleep(5 * time.Second)
-		testkit.WantIn(t, w.admin(t).Expect(0, "backup", "restore", backup), "recover by themselves", "shop/web/plain", "Repeat every revocation")
+		testkit.WantIn(t, w.admin(t).Printed(0, "backup", "restore", backup), "recover by themselves", "shop/web/plain", "Repeat every revocation")
 		testkit.WantIn(t, renew(w, 0, "plain"), "repeated the renewal of shop/web/plain")
 		if testkit.WantIn(t, renew(w, 0, "plain"), "is not due"); valueIn(t, paths["plain"]) != renewed || !w.works(renewed) {
 			t.Error("the holder must keep its value, which must work")
@@ -57,7 +57,7 @@ func TestAHolderRepeatsTheRenewalThatARestoreForgot(t *testing.T) {
 
 		story.WantStatus(t, http.StatusOK, w.renewTo(old["stolen"], token.NewSecret()), "the first renewal after the restore")
 		testkit.WantIn(t, renew(w, 1, "stolen"), "another holder")
-		if status := w.admin(t).Expect(0, "status"); !strings.Contains(status, "stolen has two holders") || strings.Contains(status, "plain has two holders") {
+		if status := w.admin(t).Printed(0, "status"); !strings.Contains(status, "stolen has two holders") || strings.Contains(status, "plain has two holders") {
 			t.Error(status)
 		}
 		w.admin(t).Must("token", "rotate", "shop/web", "rotated-after")
@@ -129,11 +129,11 @@ func TestARestoreNamesTheTokensThatFellDue(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		backup := w.backup(t)
 		time.Sleep(15 * time.Second)
-		if out := w.admin(t).Expect(0, "backup", "restore", backup); strings.Contains(out, "shop/web/") || strings.Contains(out, "revocation") {
+		if out := w.admin(t).Printed(0, "backup", "restore", backup); strings.Contains(out, "shop/web/") || strings.Contains(out, "revocation") {
 			t.Errorf("this restore changes no token: %s", out)
 		}
 		for _, flag := range []string{"--dry-run", "--id=r", "--id=r"} {
-			out := strings.Join(strings.Fields(w.admin(t).Expect(0, "backup", "restore", backup, "--bring-back", flag, "-o", "json")), " ")
+			out := strings.Join(strings.Fields(w.admin(t).Printed(0, "backup", "restore", backup, "--bring-back", flag, "-o", "json")), " ")
 			testkit.WantIn(t, out, `"recovering": { "total": 1, "names": [ "shop/web/due" ] }`, `"expired": { "total": 1, "names": [ "shop/web/expired" ] }`,
 				": shop/web/due", "jeton token rotate", ": shop/web/expired", "Repeat every revocation")
 		}

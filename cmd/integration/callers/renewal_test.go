@@ -86,9 +86,9 @@ func replacesItself(t *testing.T, w world) {
 	link := filepath.Join(t.TempDir(), "link")
 	testkit.WriteFile(t, path, "# for the shop\r\n"+old+"\r\n")
 	must(t, os.Chmod(path, 0o440), os.Symlink(path, link))
-	testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", link), "is not due")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", link), "is not due")
 	story.WantStatus(t, http.StatusConflict, w.renewTo(old, token.NewSecret()), "an early renewal")
-	testkit.WantIn(t, w.admin(t).Expect(0, "token", "list", "shop/web"), "(renewable)")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "list", "shop/web"), "(renewable)")
 
 	w.awaitDue(t, old)
 	var timers sync.WaitGroup
@@ -105,9 +105,9 @@ func replacesItself(t *testing.T, w world) {
 	}
 	wantAlone(t, path, previousOf(path))
 	testkit.Eventually(t, "the warning about the old value", func() bool {
-		return w.works(old) && strings.Contains(w.admin(t).Expect(0, "token", "list", "shop/web"), "the previous secret of shop/web/plain is still in use")
+		return w.works(old) && strings.Contains(w.admin(t).Printed(0, "token", "list", "shop/web"), "the previous secret of shop/web/plain is still in use")
 	})
-	if list := w.admin(t).Expect(0, "token", "list", "shop/web"); strings.Contains(list, "plain has two holders") {
+	if list := w.admin(t).Printed(0, "token", "list", "shop/web"); strings.Contains(list, "plain has two holders") {
 		t.Error(list)
 	}
 	testkit.Eventually(t, "the old value expires", func() bool { return !w.works(old) })
@@ -119,15 +119,15 @@ func renewsInQuotes(t *testing.T, w world) {
 	testkit.WriteFile(t, path, "JETON_TOKEN="+old+"\n")
 	for _, command := range []string{"whoami --token-file", "token renew --file", "login shop/web --token-file",
 		"guard shop/web --listen 0 --token-file", "proxy shop/orders=0 --account shop/web --token-file"} {
-		if out := w.admin(t).Expect(1, append(strings.Fields(command), path)...); !strings.Contains(out, `begins with "JETON_TOKEN="`) || strings.Contains(out, old) {
+		if out := w.admin(t).Printed(1, append(strings.Fields(command), path)...); !strings.Contains(out, `begins with "JETON_TOKEN="`) || strings.Contains(out, old) {
 			t.Errorf("%s: %s", command, out)
 		}
 	}
 	testkit.WriteFile(t, path, "# for the shop\n\""+old+"\"\n")
-	testkit.WantIn(t, w.admin(t).Expect(0, "whoami", "--token-file", path), "shop/web")
-	testkit.WantIn(t, w.admin(t).Expect(0, "token", "inspect", "--value-file", path), "quoted")
+	testkit.WantIn(t, w.admin(t).Printed(0, "whoami", "--token-file", path), "shop/web")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "inspect", "--value-file", path), "quoted")
 	w.awaitDue(t, old)
-	testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", path), "renewed")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", path), "renewed")
 	if parts := strings.Split(valueIn(t, path), `"`); len(parts) != 3 || parts[1] == old || !w.works(parts[1]) {
 		t.Error("the quotes must surround a new value that works")
 	}
@@ -140,15 +140,15 @@ func twoHolders(t *testing.T, w world) {
 	w.awaitDue(t, old)
 	bearer, _ := token.ParseBearer(old)
 	story.WantStatus(t, http.StatusBadRequest, w.renewTo(old, bearer.Secret), "a renewal to the same secret")
-	testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", path), "renewed shop/web/copied")
-	testkit.WantIn(t, w.admin(t).Expect(1, "token", "renew", "--file", copied), "another holder")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", path), "renewed shop/web/copied")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--file", copied), "another holder")
 	if !w.works(old) || !w.works(valueIn(t, path)) || valueIn(t, copied) != old {
 		t.Error("a second holder must change nothing")
 	}
-	testkit.WantIn(t, w.admin(t).Expect(0, "token", "inspect", "--value-file", copied), "this secret was renewed from 127.0.0.1:")
-	status := w.admin(t).Expect(0, "status")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "inspect", "--value-file", copied), "this secret was renewed from 127.0.0.1:")
+	status := w.admin(t).Printed(0, "status")
 	testkit.WantIn(t, status, "shop/web/copied has two holders: it was renewed from 127.0.0.1:", "second renewal from 127.0.0.1:")
-	if strings.Contains(status+w.admin(t).Expect(0, "token", "list", "shop/web"), "the previous secret of shop/web/copied") {
+	if strings.Contains(status+w.admin(t).Printed(0, "token", "list", "shop/web"), "the previous secret of shop/web/copied") {
 		t.Error("the second holder is to be given the new value")
 	}
 	story.InAudit(w.Cluster, t, w.node, "report_second_holder", `"renewed_from":"127.0.0.1:`, `"refused_from":"127.0.0.1:`)
@@ -167,10 +167,10 @@ func afterARotation(t *testing.T, w world) {
 	fresh := filepath.Join(t.TempDir(), "token")
 	w.admin(t).Must("token", "rotate", "shop/web", "rotated", "--output-file", fresh)
 	story.WantStatus(t, http.StatusForbidden, w.renewTo(old, token.NewSecret()), "the old value's renewal")
-	testkit.WantIn(t, w.admin(t).Expect(1, "token", "renew", "--file", path), "was rotated")
-	testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", fresh), "is not due")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--file", path), "was rotated")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", fresh), "is not due")
 	w.admin(t).Must("token", "rotate", "shop/web", "rotated", "--renewable=false", "--output-file", fresh)
-	testkit.WantIn(t, w.admin(t).Expect(1, "token", "renew", "--file", fresh), "not a renewable")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--file", fresh), "not a renewable")
 }
 
 // A failed attempt leaves the same files as a process that is killed at that moment.
@@ -195,23 +195,23 @@ func survivesCrashes(t *testing.T, w world) {
 	crashes := map[string]func(path, next string){
 		"while-saving": func(_, next string) { testkit.WriteFile(t, next, "") },
 		"request-lost": func(path, _ string) {
-			w.admin(t).Expect(1, "token", "renew", "--file", path, "--url", losesRequest)
+			w.admin(t).Printed(1, "token", "renew", "--file", path, "--url", losesRequest)
 		},
 		"response-lost": func(path, next string) {
-			w.admin(t).Expect(1, "token", "renew", "--file", path, "--url", losesResponse)
+			w.admin(t).Printed(1, "token", "renew", "--file", path, "--url", losesResponse)
 			saved, _ := token.ParseBearer(strings.Split(testkit.ReadFile(t, next), "\n")[1])
 			story.WantStatus(t, http.StatusOK, w.renewTo(valueIn(t, path), saved.Secret), "the same request again")
 		},
 		"down-until-expiry": func(path, _ string) {
-			w.admin(t).Expect(1, "token", "renew", "--file", path, "--url", losesResponse)
+			w.admin(t).Printed(1, "token", "renew", "--file", path, "--url", losesResponse)
 			testkit.Eventually(t, "the old value expires", func() bool { return !w.works(valueIn(t, path)) })
 		},
 		"before-cleaning-up": func(path, next string) {
-			w.admin(t).Expect(1, "token", "renew", "--file", path, "--url", losesResponse)
+			w.admin(t).Printed(1, "token", "renew", "--file", path, "--url", losesResponse)
 			testkit.WriteFile(t, path, strings.Split(testkit.ReadFile(t, next), "\n")[1])
 		},
 		"rotated-meanwhile": func(path, _ string) {
-			w.admin(t).Expect(1, "token", "renew", "--file", path, "--url", losesResponse)
+			w.admin(t).Printed(1, "token", "renew", "--file", path, "--url", losesResponse)
 			w.admin(t).Must("token", "rotate", "shop/other", "rotated-meanwhile", "--expires", "1h", "--output-file", path)
 			delivered := valueIn(t, path)
 			if w.admin(t).Must("token", "renew", "--file", path); valueIn(t, path) != delivered {
@@ -237,7 +237,7 @@ func survivesCrashes(t *testing.T, w world) {
 		})
 	}
 	all.Wait()
-	if list := w.admin(t).Expect(0, "token", "list", "shop/other"); strings.Contains(list, "two holders") {
+	if list := w.admin(t).Printed(0, "token", "list", "shop/other"); strings.Contains(list, "two holders") {
 		t.Error(list)
 	}
 }
@@ -247,9 +247,9 @@ func asksOnlyIfItCanReplace(t *testing.T, w world) {
 	next := filepath.Join(filepath.Dir(path), ".token.next")
 	must(t, os.Mkdir(next, 0o700)) // stops root too
 	w.awaitDue(t, old)
-	testkit.WantIn(t, w.admin(t).Expect(1, "token", "renew", "--file", path), "cannot be replaced")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--file", path), "cannot be replaced")
 	must(t, os.Remove(next))
-	testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", path), "renewed")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", path), "renewed")
 }
 
 func guardRenews(t *testing.T, w world) {
@@ -276,22 +276,22 @@ func guardRenews(t *testing.T, w world) {
 func expires(t *testing.T, w world) {
 	path, old := w.renewable(t, "shop/web", "late")
 	testkit.Eventually(t, "the value expires", func() bool { return !w.works(old) })
-	testkit.WantIn(t, w.admin(t).Expect(1, "token", "renew", "--file", path), "jeton token rotate")
-	testkit.WantIn(t, w.admin(t).Expect(0, "token", "inspect", "--value-file", path), "because it has expired")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--file", path), "jeton token rotate")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "inspect", "--value-file", path), "because it has expired")
 	w.admin(t).Must("token", "rotate", "shop/web", "late", "--output-file", path)
-	if testkit.WantIn(t, w.admin(t).Expect(0, "token", "renew", "--file", path), "is not due"); w.works(old) {
+	if testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", path), "is not due"); w.works(old) {
 		t.Error("the expired value works again")
 	}
 }
 
 func refusesBadInput(t *testing.T, w world) {
-	testkit.WantIn(t, w.admin(t).Expect(1, "token", "create", "shop/web", "eternal", "--renewable"), "must expire")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "create", "shop/web", "eternal", "--renewable"), "must expire")
 	path, value := w.renewable(t, "shop/web", "bad")
 	story.WantStatus(t, http.StatusBadRequest, w.node.Do(http.MethodPost, renewalPath, `{"hash":"{MD5}1B2M2Y8AsgTpgAmY7PhCfg=="}`, nodetest.Bearer(value)), "a weak hash")
 	access, _ := story.Form(t, w.node, "/oauth2/token", nodetest.Bearer(value), "grant_type", "client_credentials").JSON(t)["access_token"].(string)
 	story.WantStatus(t, http.StatusForbidden, w.renewTo(access, token.NewSecret()), "an access token's renewal")
 	testkit.WriteFile(t, path, "something else")
-	testkit.WantIn(t, w.admin(t).Expect(1, "token", "renew", "--file", path), "does not contain a service token")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--file", path), "does not contain a service token")
 }
 
 func TestARestoredTokenRenewsWithinTheLongestLifetime(t *testing.T) {
@@ -308,7 +308,7 @@ func TestARestoredTokenRenewsWithinTheLongestLifetime(t *testing.T) {
 		if days := dueInDays(other); days != 15 {
 			t.Errorf("the restored token is due in %v days", days)
 		}
-		if status := w.admin(t).Expect(0, "status"); strings.Contains(status, "shop/web/t") {
+		if status := w.admin(t).Printed(0, "status"); strings.Contains(status, "shop/web/t") {
 			t.Errorf("a token that renews itself needs no attention: %s", status)
 		}
 		// The next value lasts ten days, and must not be due before this one has expired.

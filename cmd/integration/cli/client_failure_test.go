@@ -78,7 +78,7 @@ func TestOutputThatCannotBeWrittenIsAFailure(t *testing.T) {
 		if said := toFullDisk("account", "create", "apps/ci"); !strings.Contains(said, "apps/ci was created, but") {
 			t.Error(said)
 		}
-		o.Paste(toFullDisk("token", "create", "apps/ci"))
+		o.FollowAdvice(toFullDisk("token", "create", "apps/ci"))
 
 		config := t.TempDir()
 		toFullDisk("service-tokens", "create", "elastic/kibana", "lost", "--config", config, "-E", "xpack.security.authc.service_token_hashing.algorithm=pbkdf2_1000")

@@ -49,7 +49,7 @@ func TestARefusalSaysWhoLacksWhat(t *testing.T) {
 		admin.Must("role", "create", "team", "--manage", "shop/*")
 		admin.Must("user", "create", "ann", "--role", "team", "--role", "typo")
 		admin.Must("account", "create", "shop/web")
-		web := strings.TrimSpace(admin.Must("token", "create", "shop/web/a"))
+		web := admin.Value("token", "create", "shop/web/a")
 		const asAnn = " --user ann --password-file -"
 		for line, want := range map[string]string{
 			"user list" + asAnn:                           "jeton: ann (roles: team; undefined roles: typo) lacks the cluster privilege read_security or manage_security: ask an administrator",

@@ -43,11 +43,11 @@ func TestEveryAcceptedNameWorksAndTouchesNothingElse(t *testing.T) {
 			"CN=kim,OU=x", "kim,superuser", "kim,", ",", "read only", `it's "$HOME"`, `"kim"`, "k%69m", "kim/_disable", "*", "kim?", "kim#1", "a+b",
 			"-h", ".", "..", "_privileges", "_password", "_has_privileges", "_all",
 		} {
-			o.Paste(o.Jeton("role", "show", "--", name).Stderr)
+			o.FollowAdvice(o.Jeton("role", "show", "--", name).Stderr)
 			o.Jeton("role", "create", "--", name).Expect(t, exit.Failed, "", "already exists")
 			o.Must("role", "show", "--", name)
 
-			o.Paste(o.Jeton("user", "disable", "--", name).Stderr)
+			o.FollowAdvice(o.Jeton("user", "disable", "--", name).Stderr)
 			o.Must("user", "disable", "--", name)
 			o.Jeton("user", "create", "--", name).Expect(t, exit.Failed, "", "already exists")
 			o.Jeton("user", "create", "--replace", "--role", name, "--role", "viewer,kim", "--", name).Expect(t, exit.OK, name+" was replaced\n", "the built-in role viewer")
@@ -90,20 +90,20 @@ func TestAnOfferedCommandReachesTheSameCluster(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		o := commandtest.NewOperator(t)
-		o.Env[0] = "JETON_URL=http://127.0.0.1:1"
+		o.Terminal = o.With("JETON_URL=http://127.0.0.1:1")
 		offered := func(args ...string) string {
 			return o.Jeton(append([]string{"--url", o.Node.URL()}, args...)...).Stderr
 		}
-		o.Paste(offered("token", "create", "apps/ci"))
-		o.Paste(offered("token", "rotate", "--", "apps/ci", "-h"))
-		o.Paste(offered("token", "create", "--", "apps/ci", "-h"))
-		if list := o.Paste(offered("token", "revoke", "apps/ci", "other")); !strings.Contains(list, "\n-h ") {
+		o.FollowAdvice(offered("token", "create", "apps/ci"))
+		o.FollowAdvice(offered("token", "rotate", "--", "apps/ci", "-h"))
+		o.FollowAdvice(offered("token", "create", "--", "apps/ci", "-h"))
+		if list := o.FollowAdvice(offered("token", "revoke", "apps/ci", "other")); !strings.Contains(list, "\n-h ") {
 			t.Error(list)
 		}
 		if note := offered("token", "revoke", "apps/ci", "-h"); !strings.Contains(note, "nothing was done") {
 			t.Errorf("a name that is taken for -h: %q", note)
 		}
-		if done := o.Paste(offered("account", "delete", "apps/ci")); done != "apps/ci was deleted\n" {
+		if done := o.FollowAdvice(offered("account", "delete", "apps/ci")); done != "apps/ci was deleted\n" {
 			t.Error(done)
 		}
 	})
@@ -139,7 +139,7 @@ func TestErrorsDoNotRepeatAMisplacedSecret(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		o := commandtest.NewOperator(t)
 		o.Must("account", "create", "apps/ci")
-		bearer := strings.TrimSpace(o.Must("token", "create", "apps/ci"))
+		bearer := o.Value("token", "create", "apps/ci")
 		check := func(secret string, lines ...string) {
 			for _, line := range lines {
 				got := o.Jeton(strings.Fields(strings.ReplaceAll(line, "@@", secret))...)

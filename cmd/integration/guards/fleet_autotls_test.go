@@ -192,7 +192,7 @@ func (s *encrypted) must(what string, err error) {
 	}
 }
 
-func (s *encrypted) currentRoot() string { return s.Expect(0, "service", "cert", s.name) }
+func (s *encrypted) currentRoot() string { return s.Printed(0, "service", "cert", s.name) }
 
 func (s *encrypted) call() error {
 	return passes(testkit.Within(s.T, testkit.Patience), s.proxy, "/", discard)

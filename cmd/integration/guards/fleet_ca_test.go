@@ -31,20 +31,20 @@ func TestARotationOfTheCAKnowsWhoIsReady(t *testing.T) {
 
 		s.Must("ca", "rotate", "--prepare")
 		s.distribute(guard)
-		status := s.Expect(0, "ca", "status")
+		status := s.Printed(0, "ca", "status")
 		testkit.WantIn(s.T, status, "lack the next CA", "shop/web", "are not visible")
 		if strings.Contains(status, " guard ") {
 			s.Errorf("a guard that is ready or gone is named:\n%s", status)
 		}
 		testkit.WantIn(s.T, s.finding("lack the next CA"), "the proxy of shop/web")
 		s.refuses("shop/web", "ca", "rotate", "--if-ready")
-		testkit.WantIn(s.T, s.as("billing").Expect(0, "ca", "status"), "you may see only")
+		testkit.WantIn(s.T, s.as("billing").Printed(0, "ca", "status"), "you may see only")
 
 		s.distribute(proxy)
 		s.wantQuiet()
 		s.refuses("once the list is complete", "ca", "rotate", "--if-ready")
 		time.Sleep(warmUp)
-		testkit.WantIn(s.T, s.Expect(0, "ca", "rotate", "--if-ready"), "No guard or proxy lacks the next CA", "the cluster's CA is now")
+		testkit.WantIn(s.T, s.Printed(0, "ca", "rotate", "--if-ready"), "No guard or proxy lacks the next CA", "the cluster's CA is now")
 		s.distribute(guard, proxy)
 		s.wantQuiet()
 	})
@@ -56,7 +56,7 @@ func TestAScriptIsOnlyWarnedAndTheStatusNamesWhoWasLeftBehind(t *testing.T) {
 		guard := s.guard("shop/orders")
 		s.Must("ca", "rotate", "--prepare")
 		s.distribute()
-		testkit.WantIn(s.T, s.Expect(0, "ca", "rotate"), "shop/orders", "warning: switching although")
+		testkit.WantIn(s.T, s.Printed(0, "ca", "rotate"), "shop/orders", "warning: switching although")
 		s.distribute()
 		time.Sleep(warmUp) // its connection lasts, and it reports again
 		testkit.WantIn(s.T, s.finding("lack the cluster's CA"), "the guard of shop/orders")

@@ -31,15 +31,15 @@ func TestTheOwnerDeclaresALostGuardDead(t *testing.T) {
 		time.Sleep(lostAfter)
 		forget := s.as("shop").remedy("revocations warn", strings.TrimPrefix(doomed.url, "http://127.0.0.1"), "last contact")
 		s.as("billing").refuses("no instance that you manage", forget...)
-		testkit.WantIn(s.T, s.as("shop").Expect(0, forget...), "the guarantee now rests on this statement")
+		testkit.WantIn(s.T, s.as("shop").Printed(0, forget...), "the guarantee now rests on this statement")
 		s.Must(forget...) // again, by somebody else
 
 		s.wantNoWarning()
 		s.wantQuiet()
 		s.wantFleet("guard shop/orders connected", "guard shop/orders forgotten")
-		testkit.WantIn(s.T, s.Expect(0, "status"), "note: for another 59m", "by shop")
-		testkit.WantIn(s.T, s.as("shop").Expect(0, "fleet", "list"), "forgotten by shop")
-		testkit.WantIn(s.T, s.Expect(0, "audit", "--action", "forget_instance", "-o", "json"), `"shop"`, forget[2])
+		testkit.WantIn(s.T, s.Printed(0, "status"), "note: for another 59m", "by shop")
+		testkit.WantIn(s.T, s.as("shop").Printed(0, "fleet", "list"), "forgotten by shop")
+		testkit.WantIn(s.T, s.Printed(0, "audit", "--action", "forget_instance", "-o", "json"), `"shop"`, forget[2])
 	})
 }
 
@@ -88,7 +88,7 @@ func TestAnAdministratorDeclaresARemovedNodeDeadButNotItsGuards(t *testing.T) {
 		g := s.guard("shop/orders")
 		var crashed string
 		for _, n := range s.cluster.Nodes {
-			if strings.Contains(s.Expect(0, "service", "show", "shop/orders"), " "+n.Name+" ") {
+			if strings.Contains(s.Printed(0, "service", "show", "shop/orders"), " "+n.Name+" ") {
 				g.link.cut.Store(true)
 				crashed = n.Name
 				n.Drop()
@@ -128,7 +128,7 @@ func TestAnAdministratorEndsTheWarningsAfterARecovery(t *testing.T) {
 			s.Must(s.remedy("the removed node")...)
 		}
 		s.wantNoWarning()
-		testkit.WantIn(s.T, s.Expect(0, "status"), "note: for another 23h59m", "the previous cluster by elastic")
+		testkit.WantIn(s.T, s.Printed(0, "status"), "note: for another 23h59m", "the previous cluster by elastic")
 	})
 }
 
@@ -139,8 +139,8 @@ func TestEndingTheWarningsDoesNotHideAnAbsenceThatNobodyHasSeen(t *testing.T) {
 		time.Sleep(lostAfter)
 		s.Must(s.remedy("revocations warn")...)
 		time.Sleep(absentAfter)
-		testkit.WantIn(s.T, s.Expect(0, "status"), "as declared")
-		testkit.WantIn(s.T, s.Expect(0, s.remedy("shop/orders has no guard")...), "no longer reported")
+		testkit.WantIn(s.T, s.Printed(0, "status"), "as declared")
+		testkit.WantIn(s.T, s.Printed(0, s.remedy("shop/orders has no guard")...), "no longer reported")
 		s.wantOnlyUnasked()
 	})
 }

@@ -30,7 +30,7 @@ func TestTheListHasEachGuardAndProxyAndATeamSeesItsOwn(t *testing.T) {
 		if selected := s.fleet("billing/*").Instances; len(selected) != 2 {
 			s.Errorf("the pattern selects %+v", selected)
 		}
-		testkit.WantIn(s.T, s.Expect(0, "fleet", "list"), "the list may be incomplete: a node has started")
+		testkit.WantIn(s.T, s.Printed(0, "fleet", "list"), "the list may be incomplete: a node has started")
 
 		// Proxies report to one node, so the others learn of them only with their next report.
 		s.restartOneByOne()
@@ -40,7 +40,7 @@ func TestTheListHasEachGuardAndProxyAndATeamSeesItsOwn(t *testing.T) {
 			}
 		}
 		s.wantFleet(all...)
-		testkit.WantIn(s.T, s.Expect(0, "fleet", "list"), "The list has been complete since")
+		testkit.WantIn(s.T, s.Printed(0, "fleet", "list"), "The list has been complete since")
 
 		job.Stop()
 		s.wantFleet(all[:2]...)

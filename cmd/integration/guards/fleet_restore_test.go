@@ -70,7 +70,7 @@ func TestRevocationsWarnAfterEveryRestoreOfALostClustersBackup(t *testing.T) {
 					args := strings.Fields(step)
 					s.Must(append([]string{"backup", "restore", backups[args[0]]}, args[1:]...)...)
 				}
-				revoked := s.Expect(0, "token", "revoke", "shop/web", "leaked")
+				revoked := s.Printed(0, "token", "revoke", "shop/web", "leaked")
 				s.wantAdmitted(g, token)
 				testkit.WantIn(s.T, revoked, "warning:", "a previous cluster")
 

@@ -44,12 +44,12 @@ func TestASessionThatAGuardCannotReleaseCanBeForgottenAfterARestart(t *testing.T
 		s.wantFleet("cluster forgotten", "node forgotten", "node forgotten", "guard shop/orders connected", "guard shop/orders lost")
 
 		forget := s.as("shop").remedy("an earlier session of the guard of shop/orders", "restart")
-		testkit.WantIn(s.T, s.Expect(0, "fleet", "list"), "earlier session, lost, causes warnings")
+		testkit.WantIn(s.T, s.Printed(0, "fleet", "list"), "earlier session, lost, causes warnings")
 		s.as("billing").refuses("no instance that you manage", forget...)
 		s.as("shop").refuses("restart that guard first", forget...)
 		g.Stop()
 		g = s.guard("shop/orders")
-		testkit.WantIn(s.T, s.as("shop").Expect(0, forget...), "the guarantee now rests on this statement")
+		testkit.WantIn(s.T, s.as("shop").Printed(0, forget...), "the guarantee now rests on this statement")
 		s.wantNoWarning()
 		s.wantQuiet()
 

@@ -122,7 +122,7 @@ func (s fleetUser) remedy(parts ...string) []string {
 func (s fleetUser) revoke() string {
 	s.Helper()
 	s.Must("token", "create", "shop/web", "laptop")
-	return s.Expect(0, "token", "revoke", "shop/web", "laptop")
+	return s.Printed(0, "token", "revoke", "shop/web", "laptop")
 }
 
 func (s fleetUser) wantWarning(about string) {

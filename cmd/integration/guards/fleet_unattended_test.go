@@ -424,14 +424,14 @@ func (f *farm) breakInSixWays() {
 	f.launch(f.guards[0])
 
 	f.named("revocations warn", "the guard of team1/api")
-	testkit.WantIn(f.T, f.Expect(0, "token", "revoke", serviceName(1), filepath.Base(twin.tokenFile)), "warning")
+	testkit.WantIn(f.T, f.Printed(0, "token", "revoke", serviceName(1), filepath.Base(twin.tokenFile)), "warning")
 	f.Must(f.remedy("revocations warn", "the guard of team1/api")...)
 
 	f.named("the proxy of team6/web", "cannot call team6/api")
-	testkit.WantIn(f.T, f.Expect(0, f.remedy("cannot call team6/api")...), "team6/other")
+	testkit.WantIn(f.T, f.Printed(0, f.remedy("cannot call team6/api")...), "team6/other")
 	f.Must(append(admit, "web: accounts=team6/web")...)
 
-	f.await("the sleeper's token to expire", func() bool { return strings.Contains(f.Expect(0, "token", "list", sleeper.account), "expired") })
+	f.await("the sleeper's token to expire", func() bool { return strings.Contains(f.Printed(0, "token", "list", sleeper.account), "expired") })
 	f.signal(sleeper, syscall.SIGCONT)
 	f.named("the token team2/web/", "while it was in use")
 	f.Must(append(f.remedy("the token team2/web/"), "--output-file", sleeper.tokenFile)...)

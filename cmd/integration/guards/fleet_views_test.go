@@ -179,7 +179,7 @@ func TestAStandingRefusalFadesAndHidesNoNewRefusal(t *testing.T) {
 
 		time.Sleep(reason.RecentTime)
 		e.wantWell()
-		testkit.WantIn(e.T, e.Expect(0, "status"), "note: service shop/orders refused calls of shop/web")
+		testkit.WantIn(e.T, e.Printed(0, "status"), "note: service shop/orders refused calls of shop/web")
 		if strings.Contains(e.page("services?show=refusing"), orders+" ") {
 			e.Error("the console still lists the service as refusing")
 		}
@@ -192,7 +192,7 @@ func TestAStandingRefusalFadesAndHidesNoNewRefusal(t *testing.T) {
 		testkit.WantIn(e.T, e.wantFirst(finding.Critical, noRule, finding.Refusing).Cause, "GET /admin/…, GET /invoices/…")
 		e.enter("service update shop/orders --rule 'invoices: accounts=shop/web paths=/invoices'")
 		e.wantFirst(finding.Warning, noRule, finding.Refusing)
-		if other := e.as("billing").Expect(0, "status", "-o", "json"); strings.Contains(other, "shop/") {
+		if other := e.as("billing").Printed(0, "status", "-o", "json"); strings.Contains(other, "shop/") {
 			e.Errorf("a different team sees:\n%s", other)
 		}
 
@@ -306,7 +306,7 @@ func (e *estate) enter(line string) {
 	for i := range args {
 		args[i] = strings.Trim(args[i], "'")
 	}
-	e.token = cmp.Or(regexp.MustCompile(`[\w+/=-]{50,}`).FindString(e.Expect(0, args...)), e.token)
+	e.token = cmp.Or(regexp.MustCompile(`[\w+/=-]{50,}`).FindString(e.Printed(0, args...)), e.token)
 }
 
 func (e *estate) call(path string, want int) {
@@ -369,13 +369,13 @@ func (e *estate) compareLimitedViews() {
 // compareOverviews returns the report of status -o json, after checking that status and the overview show it.
 func (e *estate) compareOverviews(wellHeadline string) (r finding.Report) {
 	e.Helper()
-	if err := json.Unmarshal([]byte(e.Expect(0, "status", "-o", "json")), &r); err != nil {
+	if err := json.Unmarshal([]byte(e.Printed(0, "status", "-o", "json")), &r); err != nil {
 		e.Fatal(err)
 	}
 	if !slices.IsSortedFunc(r.Findings, func(a, b finding.Finding) int { return a.Severity.Compare(b.Severity) }) || len(e.attention()) != len(r.Findings.Urgent()) {
 		e.Fatalf("the findings are out of order, or differ from attention: %+v", r)
 	}
-	status := e.Expect(0, "status")
+	status := e.Printed(0, "status")
 	if first, _, _ := strings.Cut(status, "\n"); strings.Contains(first, "green") && len(r.Findings.Of(finding.Critical)) > 0 {
 		e.wantInOrder(first, "critical", "green")
 	}
@@ -390,17 +390,17 @@ func (e *estate) compareViews() finding.Report {
 	time.Sleep(lostAfter) // guards report their calls every few seconds
 	r := e.compareOverviews("is well")
 	verdict, own := r.Services[orders], r.Findings.About(orders)
-	e.wantFindings(e.Expect(0, "service", "show", orders), string(verdict.State), own)
+	e.wantFindings(e.Printed(0, "service", "show", orders), string(verdict.State), own)
 	e.wantFindings(e.page("service?service="+orders), orders+" "+verdict.State.Phrase(), own)
 
 	first, second := "billing/ledger", orders
 	state := fmt.Sprintf(`"state": %q`, verdict.State)
-	e.wantInOrder(e.Expect(0, "service", "list", "-o", "json"), first, second, state)
-	testkit.WantIn(e.T, e.Expect(0, "service", "show", orders, "-o", "json"), state)
+	e.wantInOrder(e.Printed(0, "service", "list", "-o", "json"), first, second, state)
+	testkit.WantIn(e.T, e.Printed(0, "service", "show", orders, "-o", "json"), state)
 	if verdict.Severity != "" {
 		first, second = second, first
 	}
-	e.wantInOrder(e.Expect(0, "service", "list"), first, string(r.Services[first].State), second, string(r.Services[second].State))
+	e.wantInOrder(e.Printed(0, "service", "list"), first, string(r.Services[first].State), second, string(r.Services[second].State))
 	e.wantInOrder(e.page("services"), first+" "+r.Services[first].State.Phrase(), second+" "+r.Services[second].State.Phrase())
 	return r
 }

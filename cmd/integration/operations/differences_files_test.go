@@ -19,7 +19,7 @@ const fleetServer = "elastic/fleet-server"
 func (w *world) command(n *nodetest.Node, stdin string, args ...string) string {
 	w.t.Helper()
 	admin := commandtest.Admin(w.t, n.URL()).With("JETON_PATH_CONF=" + story.ConfigOf(n, ""))
-	return strings.Join(strings.Fields(admin.Input(stdin).Expect(0, args...)), " ")
+	return strings.Join(strings.Fields(admin.Input(stdin).Printed(0, args...)), " ")
 }
 
 // prints waits until the command's output has all the texts.

@@ -22,7 +22,7 @@ func inShop(t *testing.T, nodes int, play func(*shop), settings ...string) {
 func TestAPersonCallsAServiceUnderTheirOwnName(t *testing.T) {
 	inShop(t, 1, func(s *shop) {
 		ann := s.laptop()
-		testkit.WantIn(s.T, ann.Expect(1, "login", "--service", orders, "--url", s.cluster.Nodes[0].URL()), "you are not signed in", "run: jeton login --url")
+		testkit.WantIn(s.T, ann.Printed(1, "login", "--service", orders, "--url", s.cluster.Nodes[0].URL()), "you are not signed in", "run: jeton login --url")
 		ann.signIn("ann", "oncall", "staff")
 		token := ann.token()
 		seen := s.get(s.guard, "/orders/7", http.StatusOK, token)
@@ -32,12 +32,12 @@ func TestAPersonCallsAServiceUnderTheirOwnName(t *testing.T) {
 		}
 		s.get(s.guard, "/admin", http.StatusForbidden, token)
 
-		callers := s.admin.Expect(0, "service", "callers", orders)
+		callers := s.admin.Printed(0, "service", "callers", orders)
 		if !story.LineWith(callers, "oidc:ann@example.com#", "allowed", "oncall") || !story.LineWith(callers, "oidc:ann@example.com#", "refused", "/admin", "no_rule") {
 			s.Errorf("the callers are:\n%s", callers)
 		}
 		story.InAudit(s.cluster, s.T, s.cluster.Nodes[0], "access_granted", `"user.name":"oidc:ann@example.com#`, `"shop/orders"`, `"oncall"`)
-		testkit.WantIn(s.T, s.admin.Expect(0, "audit", "--service", orders), "ann@example.com")
+		testkit.WantIn(s.T, s.admin.Printed(0, "audit", "--service", orders), "ann@example.com")
 		testkit.WantIn(s.T, story.Must(s.T, s.cluster.Nodes[0], http.MethodGet, "/_jeton/guards", "").Body, `"has_lease":true`, `"cached_credentials":0`)
 	})
 }
@@ -73,7 +73,7 @@ func TestOnlyARuleWithPeopleAdmitsAPersonAndNobodyElse(t *testing.T) {
 			story.WantStatus(s.T, http.StatusForbidden, n.Do(http.MethodGet, try.path, "", try.with), what)
 		}
 		story.WantStatus(s.T, http.StatusUnauthorized, n.Do(http.MethodGet, story.WhoAmI, "", ann.token()), "the token at Jeton's API")
-		if callers := s.admin.Expect(0, "service", "callers", "shop/admin"); strings.Count(callers, "oidc:") != 2 {
+		if callers := s.admin.Printed(0, "service", "callers", "shop/admin"); strings.Count(callers, "oidc:") != 2 {
 			s.Errorf("a service must learn only of the people who have asked for a token for it:\n%s", callers)
 		}
 
@@ -102,7 +102,7 @@ func TestAStreamOutlastsItsTokenButNotItsSession(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		stream.IsAborted(s.T)
 		s.get(s.guard, "/orders", http.StatusUnauthorized, last)
-		testkit.WantIn(s.T, ann.Expect(1, "login", "--service", orders), "has ended", "run: jeton login")
+		testkit.WantIn(s.T, ann.Printed(1, "login", "--service", orders), "has ended", "run: jeton login")
 	}, "login.lifetime=3m", "xpack.security.authc.token.timeout=30s")
 }
 
@@ -146,7 +146,7 @@ func TestTheLossOfANodeClosesNoStreamAndDisablingWarnsAboutNothing(t *testing.T)
 		s.cluster.Leader().Drop()
 		stream.StaysOpen(s.T, 15*time.Second)
 
-		if out := s.admin.Expect(0, "user", "disable", "ann@example.com"); strings.Contains(out, "may admit") {
+		if out := s.admin.Printed(0, "user", "disable", "ann@example.com"); strings.Contains(out, "may admit") {
 			s.Errorf("no outage time admits a person, but: %s", out)
 		}
 		s.get(s.guard, "/orders", http.StatusUnauthorized, token)
@@ -158,7 +158,7 @@ func TestTheLossOfANodeClosesNoStreamAndDisablingWarnsAboutNothing(t *testing.T)
 		case <-time.After(guardtest.SeveralRechecks):
 			s.Error("the stream is open a second after the revocation")
 		}
-		if callers := s.admin.Expect(0, "service", "callers", orders); !story.LineWith(callers, "oidc:ann@example.com#", "account_disabled") {
+		if callers := s.admin.Printed(0, "service", "callers", orders); !story.LineWith(callers, "oidc:ann@example.com#", "account_disabled") {
 			s.Errorf("the callers are:\n%s", callers)
 		}
 	})
@@ -173,12 +173,12 @@ func TestTheOwnerOfAServiceSeesWhatARuleForPeopleDoes(t *testing.T) {
 		s.get(s.guard, "/orders", http.StatusForbidden, bob.token())
 		s.get(s.guard, "/orders", http.StatusOK, nodetest.Bearer(s.web))
 
-		if shown := s.admin.Expect(0, "service", "show", orders); !story.LineWith(shown, "oncall", "(none)", "GET", "shop-oncall") {
+		if shown := s.admin.Printed(0, "service", "show", orders); !story.LineWith(shown, "oncall", "(none)", "GET", "shop-oncall") {
 			s.Errorf("the service is shown as:\n%s", shown)
 		}
-		testkit.WantIn(s.T, s.admin.Expect(0, "service", "explain", orders, "--people", "shop-oncall", "--path", "/orders"), "The rule [oncall] admits")
-		testkit.WantIn(s.T, s.admin.Expect(1, "service", "explain", orders, "--people", "employee"), "admits only people with one of the roles [shop-oncall]")
-		testkit.WantIn(s.T, s.admin.Expect(1, "service", "explain", orders, "--people", "employee", "--account", "shop/web"), "leave out [account]")
+		testkit.WantIn(s.T, s.admin.Printed(0, "service", "explain", orders, "--people", "shop-oncall", "--path", "/orders"), "The rule [oncall] admits")
+		testkit.WantIn(s.T, s.admin.Printed(1, "service", "explain", orders, "--people", "employee"), "admits only people with one of the roles [shop-oncall]")
+		testkit.WantIn(s.T, s.admin.Printed(1, "service", "explain", orders, "--people", "employee", "--account", "shop/web"), "leave out [account]")
 
 		file := filepath.Join(s.TempDir(), "orders.yml")
 		for _, command := range [][]string{{"export"}, {"service", "suggest", orders}} {
@@ -190,7 +190,7 @@ func TestTheOwnerOfAServiceSeesWhatARuleForPeopleDoes(t *testing.T) {
 
 		plan := func(wantCode int, rule string) string {
 			testkit.WriteFile(s.T, file, "services: {shop/orders: {url: '"+s.guard.URL+"', allow: {web: {accounts: [shop/web]}, oncall: "+rule+"}}}")
-			return s.admin.Expect(wantCode, "apply", "-f", file, "--dry-run")
+			return s.admin.Printed(wantCode, "apply", "-f", file, "--dry-run")
 		}
 		testkit.WantIn(s.T, plan(0, "{roles: [shop-oncall]}"), "now admits service accounts instead of people", "oidc:ann@example.com#", "would be refused")
 		testkit.WantIn(s.T, plan(0, "{people: [ann@example.com]}"), "lists roles, not names", "may be refused")

@@ -51,7 +51,7 @@ func TestADeletedPersonCanBeDisabled(t *testing.T) {
 		_, principal := c.login(t, "ann", "ann@example.com")
 		for _, name := range []string{"ann@example.com", principal} {
 			c.as(t, admin).Must("user", "delete", name)
-			testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "disable", name), "ann@example.com was disabled")
+			testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "disable", name), "ann@example.com was disabled")
 			testkit.WantIn(t, refusal(t, c.provider, c.node, member("ann", "other@example.com")), "is disabled")
 			c.as(t, admin).Must("user", "enable", name)
 			c.login(t, "ann", "ann@example.com")
@@ -64,9 +64,9 @@ func TestADeletedPersonCanBeDisabled(t *testing.T) {
 		testkit.WantIn(t, open("person?user="+url.QueryEscape(principal)), ">Disable<", "can sign in again")
 
 		_, successor := c.login(t, "successor", "ann@example.com")
-		testkit.WantIn(t, c.as(t, admin).Expect(1, "user", "disable", "ann@example.com"), "is ambiguous", principal, successor)
+		testkit.WantIn(t, c.as(t, admin).Printed(1, "user", "disable", "ann@example.com"), "is ambiguous", principal, successor)
 		c.as(t, admin).Must("user", "disable", principal)
-		testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "show", "ann@example.com"), successor)
+		testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "show", "ann@example.com"), successor)
 	})
 }
 
@@ -81,13 +81,13 @@ func TestAnEarlierNameFindsThePerson(t *testing.T) {
 			c.claim(t, "ann", "claimed"+strconv.Itoa(i)+"@example.com")
 		}
 		ann, principal := c.login(t, "ann", "lee@example.com")
-		testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "show", "ann@example.com"), principal, "earlier names")
-		testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "disable", "Ann@example.com"), "lee@example.com was disabled", "is an earlier name of")
-		c.as(t, ann).Expect(1, "whoami")
+		testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "show", "ann@example.com"), principal, "earlier names")
+		testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "disable", "Ann@example.com"), "lee@example.com was disabled", "is an earlier name of")
+		c.as(t, ann).Printed(1, "whoami")
 		c.as(t, admin).Must("user", "enable", principal)
 
 		mallory := c.claim(t, "mallory", "ann@example.com")
-		testkit.WantIn(t, c.as(t, admin).Expect(1, "user", "disable", "ann@example.com"), "is ambiguous", principal, "had that name earlier", "has not verified")
+		testkit.WantIn(t, c.as(t, admin).Printed(1, "user", "disable", "ann@example.com"), "is ambiguous", principal, "had that name earlier", "has not verified")
 		open := c.browse(t)
 		testkit.WantIn(t, open("people?q=ann@ex"), principal, ">unverified<", "1–2 of 2")
 		testkit.WantIn(t, open("person?user=ann@example.com"), "is ambiguous", principal)
@@ -95,7 +95,7 @@ func TestAnEarlierNameFindsThePerson(t *testing.T) {
 		// Unlike a verified successor, Mallory does not replace somebody who was deleted and disabled.
 		c.as(t, admin).Must("user", "disable", principal)
 		c.as(t, admin).Must("user", "delete", principal)
-		testkit.WantIn(t, c.as(t, admin).Expect(1, "user", "enable", "ann@example.com"), "is ambiguous")
+		testkit.WantIn(t, c.as(t, admin).Printed(1, "user", "enable", "ann@example.com"), "is ambiguous")
 		c.as(t, mallory).Must("whoami")
 	})
 }
@@ -105,11 +105,11 @@ func TestAnUnverifiedNameSelectsAPersonOnlyIfTheProviderVerifiesNone(t *testing.
 		c := newStartup(t)
 		admin := c.claim(t, "admin", "admin@example.com")
 		c.claim(t, "bob", "bob@example.com")
-		testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "disable", "bob@example.com"), "bob@example.com was disabled", "has not verified")
+		testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "disable", "bob@example.com"), "bob@example.com was disabled", "has not verified")
 
 		c.login(t, "zoe", "zoe@example.com")
 		mallory := c.claim(t, "mallory", "ann@example.com")
-		testkit.WantIn(t, c.as(t, admin).Expect(1, "user", "disable", "ann@example.com"), "has not verified", "nothing was changed", "oidc:ann@example.com#")
+		testkit.WantIn(t, c.as(t, admin).Printed(1, "user", "disable", "ann@example.com"), "has not verified", "nothing was changed", "oidc:ann@example.com#")
 		testkit.WantIn(t, c.browse(t)("person?user=ann@example.com"), "has not verified", "oidc:ann@example.com#")
 		c.as(t, mallory).Must("whoami")
 	})
@@ -141,21 +141,21 @@ func TestTheDisabledStayOutAfterAnUpgradeAndAtANewIssuer(t *testing.T) {
 			return principal
 		}
 		disabled := []string{offboard("ann", "disable"), offboard("bob", "disable", "delete")}
-		testkit.WantIn(t, c.as(t, admin).Expect(1, "user", "disable", offboard("forgotten", "delete")), "remembers no person")
+		testkit.WantIn(t, c.as(t, admin).Printed(1, "user", "disable", offboard("forgotten", "delete")), "remembers no person")
 
 		level = fsm.ClaimsLevel
 		restart()
 		disabled = append(disabled, offboard("cy", "delete", "disable"))
 		c.login(t, "successor", "ann@example.com")
 		c.login(t, "successor", "cy@example.com")
-		if status := c.as(t, admin).Expect(0, "status"); strings.Contains(status, "disabled") {
+		if status := c.as(t, admin).Printed(0, "status"); strings.Contains(status, "disabled") {
 			t.Errorf("the provider has not changed: %s", status)
 		}
 
 		copy(settings, second.Settings)
 		c.provider = second
 		restart()
-		testkit.WantIn(t, c.as(t, admin).Expect(0, "status"), append(disabled, "op.issuer")...)
+		testkit.WantIn(t, c.as(t, admin).Printed(0, "status"), append(disabled, "op.issuer")...)
 		testkit.WantIn(t, refusal(t, second, c.node, member("ann", "renamed@example.com")), "jeton user enable", disabled[0])
 		testkit.WantIn(t, refusal(t, second, c.node, member("2", "Bob@example.com")), disabled[1])
 		testkit.WantIn(t, refusal(t, second, c.node, member("3", "cy@example.com")), disabled[2])

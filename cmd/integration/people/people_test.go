@@ -27,27 +27,27 @@ func TestPeople(t *testing.T) {
 func (c startup) offboarding(t *testing.T) {
 	admin, _ := c.login(t, "admin", "admin@example.com")
 	ann, principal := c.login(t, "ann", "ann@example.com")
-	testkit.WantIn(t, c.as(t, ann).Expect(0, "whoami"), "name          ann@example.com\n", "username      "+principal+"\n",
+	testkit.WantIn(t, c.as(t, ann).Printed(0, "whoami"), "name          ann@example.com\n", "username      "+principal+"\n",
 		"groups        platform-team\n", "roles         superuser, from the role mapping platform\n", "\nexpires ")
 	c.as(t, ann).Must("account", "create", "apps/ci")
 	token := story.BearerOf(t, story.Must(t, c.node, http.MethodPost, "/_security/service/apps/ci/credential/token/deploy", "", nodetest.Bearer(ann)))
-	testkit.WantIn(t, c.as(t, token).Expect(0, "whoami"), "name          apps/ci\n", "type          service account\n", "token         deploy\n")
+	testkit.WantIn(t, c.as(t, token).Printed(0, "whoami"), "name          apps/ci\n", "type          service account\n", "token         deploy\n")
 
-	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "list"), "LAST SIGN-IN", "\nelastic ", "\n"+principal+" ")
-	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "list", "-o", "csv"), principal+",true,superuser,ann@example.com,,platform-team,20")
-	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "list", "-o", "json"), `"subject": "ann"`)
+	testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "list"), "LAST SIGN-IN", "\nelastic ", "\n"+principal+" ")
+	testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "list", "-o", "csv"), principal+",true,superuser,ann@example.com,,platform-team,20")
+	testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "list", "-o", "json"), `"subject": "ann"`)
 	if users := story.Must(t, c.node, http.MethodGet, "/_security/user", "").Body; strings.Contains(users, "ann") {
 		t.Errorf("Elasticsearch's route lists people: %s", users)
 	}
 
-	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "disable", "Ann@Example.com"), "ann@example.com was disabled, and signed out everywhere\n", "apps/ci/deploy")
-	c.as(t, ann).Expect(1, "whoami")
-	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "delete", "ann@example.com"), "ann@example.com was deleted, and stays disabled\n", "apps/ci/deploy")
-	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "show", "ann@example.com"), "person, deleted\n", "enabled       no\n")
-	testkit.WantIn(t, c.as(t, admin).Expect(1, "user", "delete", "ann@example.com"), "already deleted")
-	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "enable", "ann@example.com"), "can sign in again")
+	testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "disable", "Ann@Example.com"), "ann@example.com was disabled, and signed out everywhere\n", "apps/ci/deploy")
+	c.as(t, ann).Printed(1, "whoami")
+	testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "delete", "ann@example.com"), "ann@example.com was deleted, and stays disabled\n", "apps/ci/deploy")
+	testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "show", "ann@example.com"), "person, deleted\n", "enabled       no\n")
+	testkit.WantIn(t, c.as(t, admin).Printed(1, "user", "delete", "ann@example.com"), "already deleted")
+	testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "enable", "ann@example.com"), "can sign in again")
 	c.login(t, "ann", "ann@example.com")
-	c.as(t, ann).Expect(1, "whoami")
+	c.as(t, ann).Printed(1, "whoami")
 }
 
 func (c startup) ambiguity(t *testing.T) {
@@ -57,13 +57,13 @@ func (c startup) ambiguity(t *testing.T) {
 	c.login(t, "impostor", ofFirst)
 	story.Must(t, c.node, http.MethodPut, "/_security/user/kim@example.com", `{"password":"a-long-password","roles":["viewer"]}`)
 
-	refusal := c.as(t, admin).Expect(1, "user", "disable", "kim@example.com")
+	refusal := c.as(t, admin).Printed(1, "user", "disable", "kim@example.com")
 	testkit.WantIn(t, refusal, "is ambiguous", "\n  jeton user disable kim@example.com --local", ofFirst, ofSecond)
-	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "show", "--local", "kim@example.com"), "type          user\n", "roles         viewer\n", "enabled       yes\n")
-	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "disable", "--local", "kim@example.com"), "kim@example.com was disabled\n")
+	testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "show", "--local", "kim@example.com"), "type          user\n", "roles         viewer\n", "enabled       yes\n")
+	testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "disable", "--local", "kim@example.com"), "kim@example.com was disabled\n")
 	c.as(t, first).Must("whoami")
-	testkit.WantIn(t, c.as(t, admin).Expect(0, "user", "delete", ofFirst), "signed out everywhere; they can sign in again")
-	c.as(t, first).Expect(1, "whoami")
+	testkit.WantIn(t, c.as(t, admin).Printed(0, "user", "delete", ofFirst), "signed out everywhere; they can sign in again")
+	c.as(t, first).Printed(1, "whoami")
 	c.as(t, second).Must("whoami")
 }
 
@@ -103,7 +103,7 @@ func (c startup) console(t *testing.T) {
 	testkit.WantIn(t, open("people?q=EVE"), html.EscapeString(name), "1–1 of 1")
 	testkit.WantIn(t, open("person?user="+url.QueryEscape(principal)), "<h1>"+html.EscapeString(name), ">Disable<")
 	testkit.WantIn(t, submit("enable-person"), ">Enable<")
-	c.as(t, eve).Expect(1, "whoami")
+	c.as(t, eve).Printed(1, "whoami")
 	testkit.WantIn(t, submit("delete-person"), "They stay disabled.")
 	form.Set("sure", "yes")
 	submit("delete-person")

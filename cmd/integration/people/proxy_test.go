@@ -23,7 +23,7 @@ func TestAProxyFollowsItsPersonFromOneSessionToTheNext(t *testing.T) {
 	inShop(t, 1, func(s *shop) {
 		testkit.Long(s.T)
 		ann := s.laptop()
-		testkit.WantIn(s.T, ann.Expect(1, "proxy", orders+"=0", "--as-me", "--url", s.cluster.Nodes[0].URL()), "you are not signed in", "run: jeton login")
+		testkit.WantIn(s.T, ann.Printed(1, "proxy", orders+"=0", "--as-me", "--url", s.cluster.Nodes[0].URL()), "you are not signed in", "run: jeton login")
 		ann.signIn("ann", "oncall")
 		port := ann.proxy("--as-me")
 		testkit.WantIn(s.T, s.get(port, "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
@@ -52,7 +52,7 @@ func TestAProxyFollowsItsPersonFromOneSessionToTheNext(t *testing.T) {
 		testkit.WantIn(s.T, s.get(port, "/orders", http.StatusBadGateway), "has ended", "run: jeton login")
 		ann.signIn("ann", "oncall")
 		s.get(port, "/orders", http.StatusOK)
-		if fleet := s.admin.Expect(0, "fleet", "list"); strings.Contains(fleet, "proxy") {
+		if fleet := s.admin.Printed(0, "fleet", "list"); strings.Contains(fleet, "proxy") {
 			s.Errorf("a person's proxy is in the fleet:\n%s", fleet)
 		}
 	}, "login.lifetime=1m", "xpack.security.authc.token.timeout=10s")
@@ -77,7 +77,7 @@ func TestAPersonsProxyVerifiesAServiceWithItsRoot(t *testing.T) {
 		ann := s.laptop()
 		ann.signIn("ann", "oncall")
 		port := ann.proxy("--as-me")
-		testkit.WantIn(s.T, ann.Expect(1, "proxy", orders+"=0", "--as-me", "--to", orders+"="+s.guard.URL), "no token over http")
+		testkit.WantIn(s.T, ann.Printed(1, "proxy", orders+"=0", "--as-me", "--to", orders+"="+s.guard.URL), "no token over http")
 
 		s.admin.Must("service", "rotate-roots", "--yes") // so the proxy's first root is outdated
 		environ := []string{"JETON_URL=" + s.cluster.Nodes[0].URL(), "JETON_TOKEN=" + s.admin.Value("token", "create", orders, "second")}
@@ -113,7 +113,7 @@ func TestAProxyStaysWithItsClusterWhenTheAddressLeadsToAnother(t *testing.T) {
 		behind.Store(production)
 		staging.admin.Must("user", "disable", "ann@example.com") // so the proxy needs a new token
 		testkit.WantIn(staging.T, staging.get(port, "/orders", http.StatusBadGateway), "a different cluster at this address")
-		testkit.WantIn(staging.T, ann.Expect(1, "login", "--service", orders), "your token was not sent")
+		testkit.WantIn(staging.T, ann.Printed(1, "login", "--service", orders), "your token was not sent")
 		if tokensSent.Load() > 0 {
 			staging.Error("the session was sent to a different cluster")
 		}
@@ -126,19 +126,19 @@ func TestAProxyUsesASessionOnlyWhenItIsToldTo(t *testing.T) {
 	inShop(t, 1, func(s *shop) {
 		ann := s.laptop()
 		ann.signIn("ann", "oncall")
-		testkit.WantIn(s.T, ann.Expect(64, "proxy", orders+"=0"), "never as a person")
-		testkit.WantIn(s.T, ann.Expect(64, "proxy", orders+"=0", "--as-me", "--account", "shop/web"), "leave out --account")
+		testkit.WantIn(s.T, ann.Printed(64, "proxy", orders+"=0"), "never as a person")
+		testkit.WantIn(s.T, ann.Printed(64, "proxy", orders+"=0", "--as-me", "--account", "shop/web"), "leave out --account")
 		ann.Env = append(ann.Env, "JETON_TOKEN="+s.web)
 		testkit.WantIn(s.T, s.get(ann.proxy("--url", s.cluster.Nodes[0].URL()), "/orders", http.StatusOK), "Remote-User: shop/web")
 		testkit.WantIn(s.T, s.get(ann.proxy("--as-me"), "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
 
-		testkit.WantIn(s.T, ann.Expect(64, "login", "--service", orders), "needs an account")
+		testkit.WantIn(s.T, ann.Printed(64, "login", "--service", orders), "needs an account")
 		ann.Env[len(ann.Env)-1] = "JETON_TOKEN="
-		testkit.WantIn(s.T, ann.Expect(1, "login", "--service", orders), "JETON_TOKEN is empty")
+		testkit.WantIn(s.T, ann.Printed(1, "login", "--service", orders), "JETON_TOKEN is empty")
 
 		bob := s.laptop()
 		bob.signIn("bob", "staff")
-		testkit.WantIn(s.T, bob.Expect(1, "proxy", orders+"=0", "--as-me"), "has no rule for oidc:bob@example.com#")
+		testkit.WantIn(s.T, bob.Printed(1, "proxy", orders+"=0", "--as-me"), "has no rule for oidc:bob@example.com#")
 	})
 }
 
@@ -155,11 +155,11 @@ func TestAServiceTokenNamesItsAccount(t *testing.T) {
 		testkit.WantIn(s.T, s.get(s.guard, "/orders", http.StatusOK, nodetest.Bearer(token)), "Remote-User: shop/web")
 
 		key := file("legacy_3f9a1c7e5b2d48a6c0e1")
-		testkit.WantIn(s.T, host.Expect(64, "proxy", orders+"=0", "--token-file", key), "does not name its account", "--account")
-		testkit.WantIn(s.T, host.Expect(64, "proxy", orders+"=0", "--jwt-file", key), "a JWT does not name its account")
-		testkit.WantIn(s.T, host.Expect(64, "proxy", orders+"=0", "--token-file", file(s.web), "--account="), "--account is empty")
-		testkit.WantIn(s.T, host.Expect(64, "login", "--token-file", key), "does not name its account")
-		testkit.WantIn(s.T, host.Expect(64, "login", "--jwt-file", key), "needs an account")
+		testkit.WantIn(s.T, host.Printed(64, "proxy", orders+"=0", "--token-file", key), "does not name its account", "--account")
+		testkit.WantIn(s.T, host.Printed(64, "proxy", orders+"=0", "--jwt-file", key), "a JWT does not name its account")
+		testkit.WantIn(s.T, host.Printed(64, "proxy", orders+"=0", "--token-file", file(s.web), "--account="), "--account is empty")
+		testkit.WantIn(s.T, host.Printed(64, "login", "--token-file", key), "does not name its account")
+		testkit.WantIn(s.T, host.Printed(64, "login", "--jwt-file", key), "needs an account")
 	})
 }
 
@@ -170,7 +170,7 @@ func TestTheTokensOfAPersonsCommandEndWithIt(t *testing.T) {
 	ann := s.laptop()
 	ann.signIn("ann", "oncall")
 	ann.Env = append(ann.Env, "JETON_TOKEN="+s.web, "KEPT=1")
-	out := ann.Expect(7, "proxy", orders+"=0", "--as-me", "--", "sh", "-c", `echo "kept=$KEPT token=$JETON_TOKEN."; exit 7`)
+	out := ann.Printed(7, "proxy", orders+"=0", "--as-me", "--", "sh", "-c", `echo "kept=$KEPT token=$JETON_TOKEN."; exit 7`)
 	testkit.WantIn(t, out, "kept=1 token=.")
 	story.InAudit(s.cluster, t, s.cluster.Nodes[0], "invalidate_token", "/oauth2/revoke", `"user.name":"oidc:ann@example.com#`)
 	ann.Env = ann.Env[:1]

@@ -38,8 +38,8 @@ func TestASessionDoesNotFailOverToADifferentCluster(t *testing.T) {
 		port := ann.proxy("--as-me")
 
 		leaderless.Store(true)
-		ann.Expect(1, "user", "list")
-		testkit.WantIn(s.T, ann.Expect(1, "login", "--service", orders), "no leader")
+		ann.Printed(1, "user", "list")
+		testkit.WantIn(s.T, ann.Printed(1, "login", "--service", orders), "no leader")
 		s.admin.Must("user", "disable", "ann@example.com") // so the proxy needs a new token
 		s.get(port, "/orders", http.StatusUnauthorized)
 	})

@@ -79,7 +79,7 @@ func numbersKeepTheirDigits(a applying) {
 	a.Has(a.Input(role).Jeton("role", "create", "numbers", "--file", "-"), exit.OK)
 	exported := a.Jeton("export")
 	a.Has(exported, exit.OK, numbers...)
-	a.Value("role", "delete", "numbers")
+	a.Must("role", "delete", "numbers")
 	a.Has(a.Apply(exported.Stdout), exit.OK, numbers...)
 	a.Has(a.Jeton("role", "show", "numbers"), exit.OK, numbers...)
 	a.Has(a.Apply(strings.Replace(exported.Stdout, "1.10,", "11e-1,", 1), "--check"), exit.OK)
@@ -127,9 +127,9 @@ accounts: {less/a: {roles: [viewer, editor], trusts: {t: {issuer: github, claims
 	a.Has(team.Apply("accounts: {less/a: {roles: viewer, trusts: {"+narrower+", new: {issuer: github, claims: {repository_id: 2}}}}}"),
 		exit.Failed, "because of 1 error", "trust less/a/new")
 	a.Has(team.Apply("accounts: {less/a: {roles: viewer, trusts: {"+narrower+"}}}"), exit.OK, "2 to update", "Applied.")
-	a.Value("account", "create", "less/b", "--role", "viewer,editor")
+	a.Must("account", "create", "less/b", "--role", "viewer,editor")
 	team.Jeton("account", "create", "less/b", "--replace", "--role", "viewer").Expect(a.T, exit.OK, "less/b was replaced\n", "")
-	team.Value("account", "disable", "less/a")
+	team.Must("account", "disable", "less/a")
 	a.Has(team.Jeton("account", "enable", "less/a"), exit.Failed, "may not grant the role [viewer]")
 	a.Has(team.Apply("accounts: {less/a: {roles: viewer}}", "--dry-run"), exit.Failed, "may not grant the role [viewer]")
 }

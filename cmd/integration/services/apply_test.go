@@ -43,7 +43,7 @@ func (a applying) accepts(token string) bool {
 
 // as returns a caller that is a new account with the role.
 func (a applying) as(account, role string) applying {
-	a.Value("account", "create", account, "--role", role)
+	a.Must("account", "create", account, "--role", role)
 	a.Env = []string{"JETON_URL=" + a.url, "JETON_TOKEN=" + a.Value("token", "create", account, "t")}
 	return a
 }
@@ -83,7 +83,7 @@ func TestApply(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		url := nodetest.Start(t, 1).Nodes[0].URL()
 		admin := applying{commandtest.Admin(t, url), url}
-		admin.Value("settings", "set", "oauth.issuer=https://jeton.example")
+		admin.Must("settings", "set", "oauth.issuer=https://jeton.example")
 		first := "issuers: {github: {preset: github, " + pastedKey() + "}}\naccounts: {first/ci: {trusts: {main: {issuer: github, claims: {repository: acme/ci, ref: refs/heads/main}}}}}"
 		admin.Has(admin.Apply(first), exit.OK, `url: "https://token.actions.githubusercontent.com"`, "warning: stdin:2: trust first/ci/main: [repository] matches by a name")
 		admin.Apply(first).Expect(t, exit.OK, unchanged, "")
@@ -136,8 +136,8 @@ accounts:
 	a.Apply(file, "--check").Expect(a.T, exit.OK, unchanged, "")
 
 	trust := a.Value("trust", "show", "drift/ci", "main", "-o", "json")
-	a.Value("account", "disable", "drift/ci")
-	a.Value("trust", "create", "drift/ci", "by-hand", "--issuer", "github", "--claim", "repository_id=7")
+	a.Must("account", "disable", "drift/ci")
+	a.Must("trust", "create", "drift/ci", "by-hand", "--issuer", "github", "--claim", "repository_id=7")
 	a.Has(a.Apply("roles: {auditor: {cluster: [read_security]}}"), exit.OK)
 	auditor := a.as("audit/ci", "auditor")
 	a.Has(auditor.Apply(file, "--check"), exit.Drift, "enabled: false -> true", "- trust drift/ci/by-hand")
@@ -184,7 +184,7 @@ func pruningAsksFirst(a applying) {
 
 	// Somebody changes the account while the question is open.
 	answer := io.MultiReader(readerFunc(func([]byte) (int, error) {
-		a.Value("account", "create", "prune/b", "--replace", "--description", "still needed")
+		a.Must("account", "create", "prune/b", "--replace", "--description", "still needed")
 		return 0, io.EOF
 	}), strings.NewReader("y\n"))
 	var out strings.Builder
@@ -198,7 +198,7 @@ func pruningAsksFirst(a applying) {
 	if a.accepts(pruned) || !a.accepts(kept) {
 		a.Error("pruning must revoke the tokens of its namespace, and no others")
 	}
-	a.Value("account", "create", "prune/b") // no token is left over
+	a.Must("account", "create", "prune/b") // no token is left over
 }
 
 type readerFunc func([]byte) (int, error)

@@ -23,8 +23,7 @@ func TestATeamSeesItsBudgetAndIsWarnedBeforeItIsRefused(t *testing.T) {
 		}
 		admin.Must("settings", "set", "namespace.budget=1kb")
 
-		ann := admin
-		ann.Terminal = ann.As("ann", "a-new-password")
+		ann := admin.As("ann", "a-new-password")
 		const warning = "warning: with this change, the namespace [shop] uses 80% or more of its budget of "
 		expectWarnings := func(want int, args ...string) {
 			t.Helper()

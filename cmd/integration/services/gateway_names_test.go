@@ -25,7 +25,7 @@ func TestGatewayWarnsAboutEveryNameThatDoesNotExist(t *testing.T) {
 				t.Fatalf("%s: %s", path, a.Body)
 			}
 		}
-		warns := func(o commandtest.Operator, requirement string, want ...string) {
+		warns := func(o commandtest.Terminal, requirement string, want ...string) {
 			t.Helper()
 			got := o.Jeton("gateway", "nginx", "--service", "http://127.0.0.1:8080", "--require", requirement)
 			if got.Code != exit.OK || !strings.Contains(got.Stdout, "X-Jeton-Require") || strings.Count(got.Stderr, "warning:") != len(want) {
@@ -37,16 +37,15 @@ func TestGatewayWarnsAboutEveryNameThatDoesNotExist(t *testing.T) {
 				}
 			}
 		}
-		warns(admin, "role=shop-read,viewer&account=apps/ci,apps/*,elastic/kibana&users=true&challenge=basic")
-		warns(admin, "privilege=shop:read,shop:undefined,shop:data:read/cart&audience=https://shop.example")
-		warns(admin, "account=apps/ci&audience=https://Shop.example:443/")
-		warns(admin, "role=shop-read,shop-raed&role=unheard-of", "role shop-raed does not exist; did you mean shop-read?", "role unheard-of does not exist")
-		warns(admin, "account=apps/cj,aps/*", "account apps/cj does not exist; did you mean apps/ci?", "account aps/* does not exist")
-		warns(admin, "privilege=shop:raed,shpo:read", "privilege shop:raed does not exist; did you mean shop:read?", "privilege shpo:read does not exist")
-		warns(admin, "account=apps/ci&audience=https://elsewhere.test", "audience https://elsewhere.test does not exist; check its spelling, or add it to the setting oauth.audiences")
+		warns(admin.Terminal, "role=shop-read,viewer&account=apps/ci,apps/*,elastic/kibana&users=true&challenge=basic")
+		warns(admin.Terminal, "privilege=shop:read,shop:undefined,shop:data:read/cart&audience=https://shop.example")
+		warns(admin.Terminal, "account=apps/ci&audience=https://Shop.example:443/")
+		warns(admin.Terminal, "role=shop-read,shop-raed&role=unheard-of", "role shop-raed does not exist; did you mean shop-read?", "role unheard-of does not exist")
+		warns(admin.Terminal, "account=apps/cj,aps/*", "account apps/cj does not exist; did you mean apps/ci?", "account aps/* does not exist")
+		warns(admin.Terminal, "privilege=shop:raed,shpo:read", "privilege shop:raed does not exist; did you mean shop:read?", "privilege shpo:read does not exist")
+		warns(admin.Terminal, "account=apps/ci&audience=https://elsewhere.test", "audience https://elsewhere.test does not exist; check its spelling, or add it to the setting oauth.audiences")
 
-		monitor := admin
-		monitor.Terminal = monitor.As("ann", "a-new-password")
+		monitor := admin.As("ann", "a-new-password")
 		warns(monitor, "role=shop-read", "the spelling of role=shop-read was not checked")
 	})
 }

@@ -15,8 +15,7 @@ func TestOnlyAnAdministratorsFileChangesAutomaticTLS(t *testing.T) {
 		admin := commandtest.NewOperator(t)
 		admin.Must("role", "create", "shop-admin", "--manage", "shop/*")
 		admin.Must("user", "create", "ann", "--role", "shop-admin")
-		team := admin
-		team.Terminal = team.As("ann", "a-new-password")
+		team := admin.As("ann", "a-new-password")
 		const (
 			without = "services:\n  shop/orders:\n    url: https://orders.example\n"
 			with    = without + "    tls: auto\n"

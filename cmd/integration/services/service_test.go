@@ -100,10 +100,10 @@ func TestTheURLOfAServiceIsNeverTakenForThatOfTheNode(t *testing.T) {
 		w.Prints(w.Do("service --url", backend.URL, "create", "shop/a"), exit.OK, "was created")
 		w.Prints(w.Do("service create shop/b --url", node+"/"), exit.Usage, "cannot be that of Jeton")
 
-		w.Env = append([]string{"JETON_URL=" + backend.URL}, w.Env[1:]...)
+		w.Terminal = w.With("JETON_URL=" + backend.URL)
 		w.Prints(w.Do("service create shop/b --url", backend.URL), exit.Usage, "--node-url")
 		w.Prints(w.Do("service create shop/a --replace --upstream", backend.URL, "--node-url", node), exit.OK, "was replaced")
-		w.Paste(w.Do("service show shop/c --url", node).Stderr)
+		w.FollowAdvice(w.Do("service show shop/c --url", node).Stderr)
 		w.Prints(w.Do("service list --node-url", node), exit.OK, "shop/a enforce 0 "+backend.URL, "shop/c enforce 0 - -")
 		w.Prints(w.Do("service create shop/d --node-url", "orders.example"), exit.Usage, "that flag is --node-url")
 		if len(backend.Requests) > 0 {

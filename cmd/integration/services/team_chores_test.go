@@ -54,7 +54,7 @@ func TestTheAuditLogTellsAnOldKeyFromItsReplacement(t *testing.T) {
 		const key = "sk_old_4f9a1c0b7d2e83a65b"
 		o.Must("account", "create", "shop/api")
 		o.Must("token", "import", testkit.TempFile(t, "account,name,value\nshop/api,a,"+key))
-		replacement := strings.TrimSpace(o.Must("token", "rotate", "shop/api", "a"))
+		replacement := o.Value("token", "rotate", "shop/api", "a")
 		for _, value := range []string{key, replacement} {
 			n.Do("GET", "/_jeton/auth?account=shop/*", "", nodetest.Header("Authorization", "Bearer "+value))
 		}
@@ -89,7 +89,7 @@ func TestATeamLearnsWhichRolesItMayGrant(t *testing.T) {
 		o.Must("role", "create", "shop-read")
 		o.Must("role", "create", "team", "--manage", "shop/*", "--may-grant", "shop-*")
 		o.Must("account", "create", "teams/shop", "--role", "team")
-		env := []string{"JETON_URL=" + n.URL(), "JETON_CACERT=" + filepath.Join(n.Dir, "data", "ca.crt"), "JETON_TOKEN=" + strings.TrimSpace(o.Must("token", "create", "teams/shop"))}
+		env := []string{"JETON_URL=" + n.URL(), "JETON_CACERT=" + filepath.Join(n.Dir, "data", "ca.crt"), "JETON_TOKEN=" + o.Value("token", "create", "teams/shop")}
 
 		commandtest.Jeton(t, env, "", "role", "list").Expect(t, exit.Failed, "", "you may grant these roles: shop-read\n")
 		got := commandtest.Jeton(t, env, "accounts: {shop/api: {roles: [shop-raed]}}", "apply", "-f", "-", "--dry-run")

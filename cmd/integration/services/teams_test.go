@@ -29,8 +29,7 @@ func TestATeamManagesItsNamespaceFromTheCommandLine(t *testing.T) {
 		admin.Must("account", "create", "billing/api")
 		admin.Must("token", "create", "billing/api", "theirs")
 
-		ann := admin
-		ann.Terminal = ann.As("ann", "a-new-password")
+		ann := admin.As("ann", "a-new-password")
 		ann.Jeton("account", "create", "shop/api", "--role", "shop-raed").Expect(t, exit.OK, "shop/api was created\n", "did you mean shop-read?")
 		ann.Jeton("account", "create", "shop/api", "--replace", "--role", "shop-read").Expect(t, exit.OK, "shop/api was replaced\n", "")
 		ann.Jeton("account", "create", "shop/root", "--role", "superuser").Expect(t, exit.Failed, "", "because it may not grant the role [superuser] to [shop/root]")
@@ -58,7 +57,7 @@ func TestAuditGathersTheEventsOfAllNodes(t *testing.T) {
 		first := commandtest.OperatorAt(t, c.Nodes[0])
 		second := commandtest.OperatorAt(t, c.Nodes[1])
 		first.Must("account", "create", "apps/ci")
-		value := strings.TrimSpace(second.Must("token", "create", "apps/ci", "build"))
+		value := second.Value("token", "create", "apps/ci", "build")
 		c.Nodes[0].Do("GET", "/_jeton/nodes", "", nodetest.Bearer(value))
 		first.Must("token", "revoke", "apps/ci", "build")
 

@@ -26,13 +26,13 @@ func commandsLoseNoUpdate(a applying) {
 	after := func(line string) applying {
 		return a.overtaken(func() { a.Has(run(a, line), exit.OK) })
 	}
-	a.Value("account", "create", "racing/another") // listed first, with another ETag
-	a.Value("account", "create", "racing/ci")
+	a.Must("account", "create", "racing/another") // listed first, with another ETag
+	a.Must("account", "create", "racing/ci")
 
 	a.Has(run(after("account create racing/ci --replace --role superuser"), "account disable racing/ci"), exit.OK)
 	a.Has(run(a, "account show racing/ci -o json"), exit.OK, `"superuser"`, `"enabled": false`)
 
-	a.Value("account", "enable", "racing/ci")
+	a.Must("account", "enable", "racing/ci")
 	a.Has(run(after("account disable racing/ci"), "account create racing/ci --replace --description mine"), exit.OK)
 	a.Has(run(a, "account show racing/ci -o json"), exit.OK, `"mine"`, `"enabled": false`)
 
@@ -58,7 +58,7 @@ func commandsLoseNoUpdate(a applying) {
 // The node of the story supports conditions, so a proxy responds as earlier releases do: a node
 // without the configuration, and one whose cluster has such a member.
 func commandsWorkWithoutConditions(a applying) {
-	a.Value("account", "create", "older/ci")
+	a.Must("account", "create", "older/ci")
 	node := a.reverseProxy()
 	for _, status := range []int{http.StatusBadRequest, http.StatusConflict} {
 		proxy := testkit.Serve(a.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -69,8 +69,8 @@ func commandsWorkWithoutConditions(a applying) {
 			}
 		}))
 		older := a.at(proxy.URL)
-		a.Value("account", "enable", "older/ci")
-		older.Value("account", "disable", "older/ci")
+		a.Must("account", "enable", "older/ci")
+		older.Must("account", "disable", "older/ci")
 		a.Has(a.Jeton("account", "show", "older/ci", "-o", "json"), exit.OK, `"enabled": false`)
 	}
 }

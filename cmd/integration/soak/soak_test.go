@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testing/story"
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/testkit"
 )
 
@@ -28,7 +28,7 @@ var (
 	shrinking = flag.Bool("soak.shrink", true, "shorten a failed run of the calendar")
 )
 
-func TestMain(m *testing.M) { story.Main(m) }
+func TestMain(m *testing.M) { commandtest.Main(m) }
 
 // A step is one kind of thing that a user, an operator or a fault does.
 type step struct {

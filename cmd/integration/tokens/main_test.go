@@ -1,4 +1,5 @@
-// Stories of accounts, service tokens, OAuth and workload identity, and of every kind of credential at every entrance.
+// Stories of accounts, service tokens, OAuth and workload identity, and of every kind of credential at every
+// enforcement point.
 package tokens_test
 
 import (

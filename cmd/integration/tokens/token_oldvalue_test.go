@@ -21,7 +21,7 @@ func withOldValuesInUse(t *testing.T, tokens int) (commandtest.Operator, *nodete
 	o.Must("account", "create", "shop/api")
 	for i := range tokens {
 		name := fmt.Sprint("t", i)
-		old := strings.TrimSpace(o.Must("token", "create", "shop/api", name))
+		old := o.Value("token", "create", "shop/api", name)
 		o.Must("token", "rotate", "shop/api", name)
 		n.Do("GET", "/_jeton/auth?account=shop/*", "", nodetest.Bearer(old))
 	}

@@ -38,8 +38,8 @@ func (o Operator) WithAccounts(accounts ...string) Operator {
 	return o
 }
 
-// Paste lets sh read the command at the end of a message, and runs that command.
-func (o Operator) Paste(message string) string {
+// FollowAdvice lets sh read the command at the end of a message, and runs that command.
+func (o Operator) FollowAdvice(message string) string {
 	o.Helper()
 	_, line, _ := strings.Cut(message, ": jeton ")
 	words, err := exec.Command("sh", "-c", `printf '%s\0' `+line).Output()

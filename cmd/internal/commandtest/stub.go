@@ -20,46 +20,46 @@ type Stub struct {
 	Header   http.Header // of the last request
 }
 
-// NewStub starts a Stub. The keys of answers are METHOD PATH, the values JSON, after the
-// status and a space if that is not 200.
-func NewStub(t *testing.T, answers map[string]string) *Stub {
+// NewStub starts a Stub. Each key of responses has the form "GET /path". Each value is a JSON body, which
+// may follow a status and a space.
+func NewStub(t *testing.T, responses map[string]string) *Stub {
 	t.Helper()
-	a := &Stub{}
-	a.Server = testkit.Serve(t, a.Handler(answers))
-	return a
+	s := &Stub{}
+	s.Server = testkit.Serve(t, s.Handler(responses))
+	return s
 }
 
-// Handler records each request, and responds from answers, as NewStub describes.
-func (a *Stub) Handler(answers map[string]string) http.Handler {
+// Handler records each request, and responds from responses, as NewStub describes.
+func (s *Stub) Handler(responses map[string]string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(io.LimitReader(r.Body, 1000))
-		a.mu.Lock()
-		a.Requests = append(a.Requests, strings.TrimSpace(r.Method+" "+r.RequestURI+" "+string(body)))
-		a.Header = r.Header
-		a.mu.Unlock()
-		status, answer := 200, answers[r.Method+" "+r.URL.Path]
-		if answer == "" {
-			status, answer = 404, `{"error":"no such thing","status":404}`
+		s.mu.Lock()
+		s.Requests = append(s.Requests, strings.TrimSpace(r.Method+" "+r.RequestURI+" "+string(body)))
+		s.Header = r.Header
+		s.mu.Unlock()
+		status, response := 200, responses[r.Method+" "+r.URL.Path]
+		if response == "" {
+			status, response = 404, `{"error":"no such thing","status":404}`
 		}
-		if _, err := fmt.Sscanf(answer, "%d ", &status); err == nil {
-			_, answer, _ = strings.Cut(answer, " ")
+		if _, err := fmt.Sscanf(response, "%d ", &status); err == nil {
+			_, response, _ = strings.Cut(response, " ")
 		}
 		w.WriteHeader(status)
-		fmt.Fprint(w, answer)
+		fmt.Fprint(w, response)
 	})
 }
 
 // Run runs a command against the server.
-func (a *Stub) Run(t *testing.T, args ...string) Outcome {
+func (s *Stub) Run(t *testing.T, args ...string) Outcome {
 	t.Helper()
-	return Jeton(t, []string{"JETON_URL=" + a.URL, "JETON_USER=u", "JETON_PASSWORD=p"}, "", args...)
+	return Jeton(t, []string{"JETON_URL=" + s.URL, "JETON_USER=u", "JETON_PASSWORD=p"}, "", args...)
 }
 
 // LastRequest returns the last of the Requests.
-func (a *Stub) LastRequest() string {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.Requests[len(a.Requests)-1]
+func (s *Stub) LastRequest() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.Requests[len(s.Requests)-1]
 }
 
 // GreenHealth is a response to GET /_cluster/health.

@@ -68,8 +68,8 @@ func (at Terminal) Jeton(args ...string) (o Outcome) {
 	return o
 }
 
-// Expect runs a command that must exit with the code, and returns both of its outputs.
-func (at Terminal) Expect(code int, args ...string) string {
+// Printed runs a command that must exit with the code, and returns both of its outputs.
+func (at Terminal) Printed(code int, args ...string) string {
 	at.Helper()
 	return at.require(code, args).Text()
 }
@@ -106,7 +106,8 @@ func (at Terminal) Succeeds(line string, parts ...string) Outcome {
 
 // Apply runs `jeton apply` on a file with this text, and checks nothing.
 func (at Terminal) Apply(text string, flags ...string) Outcome {
-	return Jeton(at.T, at.environ(), text, append([]string{"apply", "-f", "-"}, flags...)...)
+	at.Helper()
+	return at.Input(text).Jeton(append([]string{"apply", "-f", "-"}, flags...)...)
 }
 
 // Has fails the test unless a command has exited with the code, and printed all the parts.
