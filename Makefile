@@ -83,9 +83,9 @@ quick: format exported ## lint and test what differs from main, or from SINCE=co
 # the first often waits, and the second, which does not depend on timing, uses the idle cores under `nice`.
 STEPS = format arch vet api lint test openapi clients+exhaustive race+vuln cross monitoring compose chart workflows
 # All packages would leave a check no margin within 50 minutes. These have the concurrent code, and
-# their whole nodes run the rest.
-CONCURRENT = ./security/... ./node ./node/internal/clientport ./cluster/... ./internal/lending ./internal/system/localfile \
-	./internal/oidc ./internal/outage ./internal/fleet $(addprefix ./cmd/integration/,guards callers people cluster) jeton/client
+# their whole nodes run the rest. callers begins first, because it mostly waits.
+CONCURRENT = $(addprefix ./cmd/integration/,callers guards people cluster) ./security/... ./node ./node/internal/clientport ./cluster/... \
+	./internal/lending ./internal/system/localfile ./internal/oidc ./internal/outage ./internal/fleet jeton/client
 
 check: ## everything that must hold before a change lands, with times and skipped tests; STEPS='vet test' runs a part
 	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" INSTALLED="$(INSTALLED)" sh tools/lint/check.sh "$(STEPS)" SHORT=-short PLATFORMS=windows/amd64 RACED="$(CONCURRENT)"
