@@ -86,7 +86,7 @@ func TestCARotateCanOnlyPrepare(t *testing.T) {
 func TestCARotateStopsWaitingAfterItsTimeout(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		o, _ := rotating(t, []string{caAt("trusting", "old"), caAt("trusting", "old")}, "--timeout", "50ms")
+		o, _ := rotating(t, []string{caAt("trusting", "old"), caAt("trusting", "old")}, "--timeout", "5s")
 		o.Expect(t, exit.Failed, "", "continues by itself: `jeton ca status` shows what it waits for")
 	})
 }

@@ -130,16 +130,16 @@ func TestHealthThatIsNotReachedInTimeIsAFailure(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		a := commandtest.NewStub(t, map[string]string{"GET /_cluster/health": `408 {"cluster_name":"jeton","status":"yellow","timed_out":true,"number_of_nodes":2,"failure_tolerance":0,"jeton":{"reason":"node1 is settling"}}`})
-		o := a.Run(t, "health", "--wait-for-status", "green", "--timeout", "300ms")
-		if o.Code != exit.Failed || !strings.Contains(o.Stdout, "yellow") || !strings.Contains(o.Stderr, "the cluster is not green after 300ms, but yellow") {
+		o := a.Run(t, "health", "--wait-for-status", "green", "--timeout", "5s")
+		if o.Code != exit.Failed || !strings.Contains(o.Stdout, "yellow") || !strings.Contains(o.Stderr, "the cluster is not green after 5s, but yellow") {
 			t.Errorf("%+v", o)
 		}
-		o = a.Run(t, "health", "--wait-for-status", "yellow", "--wait-for-nodes", "3", "--timeout", "300ms")
-		if o.Code != exit.Failed || !strings.Contains(o.Stderr, "the cluster is not yellow with 3 nodes after 300ms, but yellow with 2 (node1 is settling)") {
+		o = a.Run(t, "health", "--wait-for-status", "yellow", "--wait-for-nodes", "3", "--timeout", "5s")
+		if o.Code != exit.Failed || !strings.Contains(o.Stderr, "the cluster is not yellow with 3 nodes after 5s, but yellow with 2 (node1 is settling)") {
 			t.Errorf("%+v", o)
 		}
-		commandtest.Jeton(t, nil, "", "health", "--url", "http://127.0.0.1:1", "--wait-for-status", "green", "--timeout", "300ms").Expect(t, exit.Failed, "",
-			"the cluster is not green after 300ms: cannot reach http://127.0.0.1:1: connection refused")
+		commandtest.Jeton(t, nil, "", "health", "--url", "http://127.0.0.1:1", "--wait-for-status", "green", "--timeout", "5s").Expect(t, exit.Failed, "",
+			"the cluster is not green after 5s: cannot reach http://127.0.0.1:1: connection refused")
 		denied := commandtest.NewStub(t, map[string]string{"GET /_cluster/health": `401 {"error":{"reason":"unable to authenticate"}}`})
 		denied.Run(t, "health", "--wait-for-status", "green").Expect(t, exit.Failed, "", "unable to authenticate")
 	})

@@ -119,6 +119,7 @@ func waitHealth(ctx context.Context, p *cli.Program, c *cli.Client, want waitFor
 	defer stop()
 	for deadline := time.Now().Add(timeout); ; {
 		var h jetonclient.Health
+		previous := err
 		if err = p.UseSession(ctx, c); err == nil {
 			h, err = c.API.Health(ctx, jetonclient.HealthOptions{Status: want.status, Nodes: want.nodes, Timeout: min(healthRound, time.Until(deadline))})
 			err = c.Explained(err)
@@ -131,6 +132,9 @@ func waitHealth(ctx context.Context, p *cli.Program, c *cli.Client, want waitFor
 			return last, nil
 		case err != nil && (want == (waitFor{}) || !isTemporary(err)):
 			return last, err
+		case previous != nil && !time.Now().Before(deadline):
+			// The deadline has cut this request short, so the previous request has the real cause.
+			return last, healthTimeoutError(want, timeout, last, previous)
 		case !cli.Pause(ctx, healthPause):
 			return last, healthTimeoutError(want, timeout, last, err)
 		}
