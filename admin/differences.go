@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"jeton/internal/problem"
 )
 
 // nodeSettings has the values of settings by the setting's name, then by the node's name.
@@ -22,7 +24,7 @@ func (s nodeSettings) add(node, prefix string, values map[string]string) {
 }
 
 // differences has a warning for each setting whose values differ.
-func (s nodeSettings) differences() (warnings []string) {
+func (s nodeSettings) differences() (warnings []problem.Problem) {
 	for _, name := range slices.Sorted(maps.Keys(s)) {
 		var values, groups []string
 		nodes := map[string][]string{}
@@ -41,7 +43,8 @@ func (s nodeSettings) differences() (warnings []string) {
 			}
 		}
 		if len(groups) > 1 {
-			warnings = append(warnings, fmt.Sprintf("%s is %s, but %s; give all nodes the same value, and restart those that you change", name, groups[0], strings.Join(groups[1:], " and ")))
+			cause := fmt.Sprintf("%s is %s, but %s", name, groups[0], strings.Join(groups[1:], " and "))
+			warnings = append(warnings, problem.SettingsDiffer.New(cause, "give all nodes the same value, and restart those that you change"))
 		}
 	}
 	return warnings
@@ -62,5 +65,5 @@ func (s *Service) LocalDifferences(ctx context.Context) []string {
 			settings.add(m.Name, "the identity provider's ", map[string]string{"name": ""})
 		}
 	}
-	return settings.differences()
+	return problem.Sentences(settings.differences())
 }

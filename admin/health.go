@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/clustersettings"
+	"jeton/internal/problem"
 	"jeton/internal/system/unreachable"
 	"jeton/security"
 	"jeton/security/account"
@@ -66,18 +68,28 @@ func (n Node) state(known bool) NodeState {
 }
 
 // explainState describes a state that keeps the cluster from being green.
-func (n Node) explainState() string {
-	if n.State == StateSilent {
-		return n.Unreachable
+func (n Node) explainState() problem.Problem {
+	cause := n.Name + " is " + string(n.State)
+	switch n.State {
+	case StateSilent:
+		return n.diagnosis
+	case StateUnwell:
+		return cmp.Or(n.diagnosis, problem.Unhealthy.At(n.Name, cause, ""))
+	case StateUncallable:
+		return problem.Uncallable.At(n.Name, n.Name+" runs, but other nodes cannot connect to it at "+n.TransportAddress, "check its settings transport.publish_host and transport.port")
+	case StateCatchingUp:
+		if !n.late {
+			return problem.CatchingUp.At(n.Name, cause, "")
+		}
+		return problem.CatchingUp.At(n.Name, n.Name+" is catching up: it lacks changes from more than "+peer.BehindAfter.String()+" ago, and may answer 503 until it has them",
+			"if its lag in `jeton node list` does not shrink, check its link to the leader and its disk")
+	case StateSettling:
+		return problem.Settling.At(n.Name, cause, "")
+	case StateLeaving:
+		return problem.Leaving.At(n.Name, cause, "")
+	default:
+		return problem.Problem{}
 	}
-	if n.State == StateUncallable {
-		return n.Name + " runs, but other nodes cannot connect to it at " + n.TransportAddress + "; check its settings transport.publish_host and transport.port"
-	}
-	if n.State == StateCatchingUp && n.late {
-		return n.Name + " is catching up: it lacks changes from more than " + peer.BehindAfter.String() + " ago, and may answer 503 until it has them; " +
-			"if its lag in `jeton node list` does not shrink, check its link to the leader and its disk"
-	}
-	return n.Name + " is " + string(n.State)
 }
 
 // evaluate adds what the leader reports about each node, and its state.
@@ -116,9 +128,11 @@ func (s *Service) Health(ctx context.Context, who security.Identity) (Health, er
 }
 
 // LocalHealth is Health for the program that runs the node, which needs no identity.
-func (s *Service) LocalHealth(ctx context.Context) Health {
-	info := s.nodes(ctx)
-	h := Health{ClusterName: info.ClusterName, NumberOfNodes: info.Header.Successful, Consistency: info.Consistency}
+func (s *Service) LocalHealth(ctx context.Context) Health { return s.nodes(ctx).Health }
+
+// judge returns the cluster's health, and the problem of the cluster as a whole, if it has one.
+func (s *Service) judge(info NodesInfo) (h Health, ofCluster problem.Problem) {
+	h = Health{ClusterName: info.ClusterName, NumberOfNodes: info.Header.Successful, Consistency: info.Consistency}
 	voters, answer, led := 0, 0, false
 	var wrong, silent, problems []string
 	for _, n := range info.Nodes {
@@ -134,7 +148,7 @@ func (s *Service) LocalHealth(ctx context.Context) Health {
 			led = true
 		}
 		if n.Leaving || !n.Replica && (!n.Voter || n.State != StateOK && n.State != StateLeader) {
-			wrong = append(wrong, n.explainState())
+			wrong = append(wrong, cmp.Or(n.explainState().String(), n.Name+" does not vote"))
 		}
 		if n.Problem != "" {
 			wrong, problems = append(wrong, n.Problem), append(problems, n.Problem)
@@ -147,20 +161,40 @@ func (s *Service) LocalHealth(ctx context.Context) Health {
 	}
 	switch {
 	case !led || 2*answer <= voters:
+		ofCluster = problem.NoLeader.New("this node cannot reach a leader and a majority of the voters", "")
 		h.Status, h.FailureTolerance = "red", 0
-		h.Reason = strings.Join(slices.Concat([]string{"this node cannot reach a leader and a majority of the voters"}, silent, problems), ". ")
+		h.Reason = strings.Join(slices.Concat([]string{ofCluster.Cause}, silent, problems), ". ")
+		return h, ofCluster
 	case len(wrong) > 0:
 		h.Status, h.Reason = "yellow", strings.Join(wrong, ". ")
+		return h, info.restartRisk(voters, answer)
 	case !known || o.FailureTolerance < (voters-1)/2: // the survey is older than the newest voter
-		h.Status, h.Reason = "yellow", "the leader has not surveyed the members since the last change"
+		ofCluster = problem.HealthUnknown.New("the leader has not surveyed the members since the last change", "")
 	case (voters-1)/2 < o.Expected:
-		h.Status, h.Reason = "yellow", "a voter was removed and has not been replaced yet"
+		ofCluster = problem.VoterMissing.New("a voter was removed and has not been replaced yet", "")
 	case len(o.OtherClusters) > 0:
-		h.Status, h.Reason = "yellow", strings.Join(o.OtherClusters, ", ")
-	default:
-		h.Status = "green"
+		ofCluster = problem.SecondCluster.New(strings.Join(o.OtherClusters, ", "), "follow "+unreachable.SecondCluster)
 	}
-	return h
+	if h.Status = "green"; ofCluster.Exists() {
+		h.Status, h.Reason = "yellow", ofCluster.Cause
+	}
+	return h, ofCluster
+}
+
+// restartRisk reports that the majority depends on voters that may not start again.
+func (info *NodesInfo) restartRisk(voters, answering int) problem.Problem {
+	var fragile []string
+	for _, n := range info.Nodes {
+		mayNotStart := func(p problem.Problem) bool { return p.Node == n.Name && p.Is(problem.Damaged, problem.Unverified) }
+		if n.Voter && slices.ContainsFunc(info.Problems, mayNotStart) {
+			fragile = append(fragile, n.Name)
+		}
+	}
+	if voters == 1 || 2*(answering-len(fragile)) > voters { // a single node's own problem says it all
+		return problem.Problem{}
+	}
+	return problem.MajorityAtRisk.New("the cluster has no majority without voters that may not start again: "+strings.Join(fragile, ", "),
+		"restart no node until their files are intact, and keep a backup from 'jeton backup save'")
 }
 
 // Resilience is how many members the cluster can lose, as reported by the leader.

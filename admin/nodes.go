@@ -11,6 +11,7 @@ import (
 	"jeton/internal/clustersettings"
 	"jeton/internal/integrity"
 	"jeton/internal/person"
+	"jeton/internal/problem"
 	"jeton/internal/system/longlock"
 	"jeton/internal/system/unreachable"
 	"jeton/security"
@@ -47,7 +48,8 @@ type Node struct {
 	// Unreachable says why it did not answer, and what to do.
 	Unreachable string
 
-	late bool // see peer.MemberHealth.Behind
+	late      bool            // see peer.MemberHealth.Behind
+	diagnosis problem.Problem // why it does not answer, or else why the leader finds it unhealthy
 }
 
 // NodesInfo is the answer to GET /_nodes and GET /_cat/nodes.
@@ -59,6 +61,15 @@ type NodesInfo struct {
 	Nodes       []Node // sorted by name
 	// Warnings need attention, but do not change the cluster's health.
 	Warnings []string
+	// Health follows from the same responses as Nodes.
+	Health Health
+	// Problems has the Warnings, and everything behind Health.Reason.
+	Problems []problem.Problem
+}
+
+func (info *NodesInfo) warn(problems ...problem.Problem) {
+	problems = problem.Existing(problems...)
+	info.Problems, info.Warnings = append(info.Problems, problems...), append(info.Warnings, problem.Sentences(problems)...)
 }
 
 // NodeStats are figures of a node and its machine; -1 is unknown.
@@ -124,12 +135,11 @@ func (s *Service) nodes(ctx context.Context) NodesInfo {
 	for _, m := range s.peers.Members() {
 		r, asked := reports[m.ID]
 		n := Node{Member: m, Answers: asked && r.err == nil, NodeStats: r.NodeStats, Index: r.Index, Level: r.Level, Problem: r.problem(m.Name)}
-		if !n.Answers {
-			n.NodeStats = NodeStats{CPUPercent: -1, RAMPercent: -1, HeapPercent: -1}
-			n.Unreachable = unreachable.Explain(m.Name, m.TransportAddress, r.err)
-		}
-		if damage := overview.Members[m.ID].Damage; !n.Answers && damage != "" {
-			n.Unreachable = m.Name + " has not been repaired: " + damage + "; see " + integrity.Runbook
+		if health := overview.Members[m.ID]; !n.Answers {
+			n.NodeStats, n.diagnosis = NodeStats{CPUPercent: -1, RAMPercent: -1, HeapPercent: -1}, whySilent(m, health, r.err)
+			n.Unreachable = n.diagnosis.String()
+		} else if health.Damage == "" { // a damaged member that answers has resumed
+			n.diagnosis = health.Problem
 		}
 		if !n.Answers && state.Replica(m.ID) { // the cluster's health ignores read replicas
 			info.Warnings = append(info.Warnings, n.Unreachable)
@@ -137,19 +147,37 @@ func (s *Service) nodes(ctx context.Context) NodesInfo {
 		info.Nodes, info.Warnings = append(info.Nodes, n), append(info.Warnings, r.Warnings...)
 		settings.add(m.Name, "", r.Settings)
 	}
-	info.Warnings = append(info.Warnings, settings.differences()...)
-	hasProvider := slices.ContainsFunc(info.Nodes, func(n Node) bool { return n.Provider != nil })
-	if warning := person.IssuerWarning(state.TokenSettings().Issuer); warning != "" && hasProvider {
-		info.Warnings = append(info.Warnings, warning)
-	}
 	s.evaluate(info.Nodes)
-	for _, n := range info.Nodes {
-		if n.Replica && n.late {
-			info.Warnings = append(info.Warnings, n.explainState())
-		}
-	}
 	slices.SortFunc(info.Nodes, func(a, b Node) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+	for _, n := range info.Nodes {
+		// Only a lasting lag or a fault of a read replica is a problem.
+		if p := n.explainState(); !n.Replica || n.late || !p.Is(problem.CatchingUp) {
+			info.Problems = append(info.Problems, problem.Existing(p)...)
+		}
+		if n.Replica && n.late {
+			info.Warnings = append(info.Warnings, n.explainState().String())
+		}
+		info.Problems = append(info.Problems, reports[n.ID].allProblems(n.Name)...)
+	}
+	info.warn(settings.differences()...)
+	if slices.ContainsFunc(info.Nodes, func(n Node) bool { return n.Provider != nil }) {
+		info.warn(person.IssuerWarning(state.TokenSettings().Issuer))
+	}
+	health, ofCluster := s.judge(info)
+	info.Health, info.Problems = health, append(problem.Existing(ofCluster), info.Problems...)
 	return info
+}
+
+// whySilent explains why a member has not answered. A damaged member has told the leader why.
+func whySilent(m peer.Member, health peer.MemberHealth, err error) problem.Problem {
+	switch {
+	case health.Damage == "":
+		return unreachable.Explain(m.Name, m.TransportAddress, err)
+	case health.Problem.Exists():
+		return health.Problem
+	}
+	// The leader runs an earlier release.
+	return problem.FromSentence(m.Name + " has not been repaired: " + health.Damage + "; see " + integrity.Runbook)
 }
 
 // reports asks every member about itself, and returns the results by id.

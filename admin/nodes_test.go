@@ -7,6 +7,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/internal/problem"
 	"jeton/internal/system/unreachable"
 	"jeton/security"
 )
@@ -24,7 +25,11 @@ func TestTheNodesAreListedByNameWithWhatTheyAnswer(t *testing.T) {
 		t.Fatal(err)
 	}
 	unknown := NodeStats{CPUPercent: -1, RAMPercent: -1, HeapPercent: -1}
+	refused := unreachable.Explain("node-1", "127.0.0.1:9301", errors.New("connection refused"))
+	garbled := unreachable.Explain("node-2", "127.0.0.1:9302", errors.New("invalid character '<' looking for beginning of value"))
 	want := NodesInfo{
+		Health:      third.LocalHealth(t.Context()),
+		Problems:    []problem.Problem{problem.NoLeader.New("this node cannot reach a leader and a majority of the voters", ""), refused, garbled},
 		ClusterName: "", // the third node has not heard of the founding
 		Consistency: clustersettings.Lease,
 		Level:       1, // nor of what came after it
@@ -35,11 +40,11 @@ func TestTheNodesAreListedByNameWithWhatTheyAnswer(t *testing.T) {
 		Nodes: []Node{
 			{
 				Member: second.Member, NodeStats: unknown, State: StateSilent, Lag: -1, LastContact: -1,
-				Unreachable: unreachable.Explain("node-1", "127.0.0.1:9301", errors.New("connection refused")),
+				Unreachable: refused.String(), diagnosis: refused,
 			},
 			{
 				Member: third.Member, NodeStats: unknown, State: StateSilent, Lag: -1, LastContact: -1,
-				Unreachable: unreachable.Explain("node-2", "127.0.0.1:9302", errors.New("invalid character '<' looking for beginning of value")),
+				Unreachable: garbled.String(), diagnosis: garbled,
 			},
 			{
 				Member: first.Member, NodeStats: NodeStats{Version: "1.2.3", CPUPercent: 7, LeaseMillis: 4900},

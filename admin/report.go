@@ -1,9 +1,11 @@
 package admin
 
 import (
+	"cmp"
 	"time"
 
 	"jeton/internal/clocks"
+	"jeton/internal/problem"
 )
 
 // NodeReport is what a node tells the others about itself, so that they can say where it differs.
@@ -18,15 +20,26 @@ type NodeReport struct {
 	Integrity string `json:"integrity,omitempty"`
 	// Warnings need attention, but do not change the cluster's health. Each names the node, and says what to do.
 	Warnings []string `json:"warnings,omitempty"`
+	// Problems has Integrity, SecondCluster and Warnings with their codes. A node of an earlier release sends none.
+	Problems []problem.Problem `json:"problems,omitempty"`
 }
 
 // problem describes what keeps the node with that name from being healthy, if anything.
 func (r NodeReport) problem(name string) string {
-	if r.Integrity != "" {
-		return r.Integrity
+	return cmp.Or(r.Integrity, r.clockProblem(name).String(), r.SecondCluster)
+}
+
+// allProblems returns everything that the node with that name reports.
+func (r NodeReport) allProblems(name string) []problem.Problem {
+	if len(r.Problems) == 0 {
+		r.Problems = problem.FromSentences(append([]string{r.Integrity, r.SecondCluster}, r.Warnings...)...)
 	}
+	return append(problem.Existing(r.clockProblem(name)), r.Problems...)
+}
+
+func (r NodeReport) clockProblem(name string) problem.Problem {
 	if difference := clocks.Difference(r.ClockOffset); difference != "" {
-		return "the clock of " + name + " is " + difference + "; synchronise the clocks with NTP"
+		return problem.ClockWrong.At(name, "the clock of "+name+" is "+difference, "synchronise the clocks with NTP")
 	}
-	return r.SecondCluster
+	return problem.Problem{}
 }

@@ -73,7 +73,7 @@ func (s *Service) settingsWarning(change clustersettings.Change) string {
 			"with an unknown outcome while a node is unreachable; lower auth.lease, or raise request.timeout in every node's jeton.yml", lease, s.timeout))
 	}
 	if change.Issuer != nil && s.stats().Provider != nil {
-		if warning := person.IssuerWarning(*change.Issuer); warning != "" {
+		if warning := person.IssuerWarning(*change.Issuer).String(); warning != "" {
 			warnings = append(warnings, warning)
 		}
 	}

@@ -277,6 +277,13 @@ func (c *Client) AllTokens(ctx context.Context, unusedFor time.Duration) iter.Se
 	return list(ctx, c, path, "credentials", func(w wireToken, _ string) Token { return w.token(w.Account, w.Name) })
 }
 
+// ExpiringTokens is like [Client.AllTokens] for the valid tokens that expire within a time. It lists a renewable
+// token only if its renewal is overdue.
+func (c *Client) ExpiringTokens(ctx context.Context, within time.Duration) iter.Seq2[Token, error] {
+	path := accountsPath + "/_credentials?expires_within=" + timeValue(within)
+	return list(ctx, c, path, "credentials", func(w wireToken, _ string) Token { return w.token(w.Account, w.Name) })
+}
+
 func unusedQuery(unusedFor time.Duration) string {
 	if unusedFor == 0 {
 		return ""

@@ -10,6 +10,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/integrity"
+	"jeton/internal/problem"
 	"jeton/internal/text/safetext"
 )
 
@@ -65,7 +66,7 @@ func (a *admission) answerDamaged(ctx context.Context, req peer.RepairRequest, a
 	req.Cause = boundedLine(req.Cause)
 	joined, err = answer(ctx, r, req)
 	if notYet, waits := errors.AsType[*peer.NotYet](err); waits {
-		a.damaged.Store(req.Replaces, damageReport{req.Cause + "; " + notYet.Reason, time.Now()})
+		a.damaged.Store(req.Replaces, damageReport{req.Cause, notYet.Reason, time.Now()})
 	}
 	return joined, err
 }
@@ -124,17 +125,23 @@ func (m *membership) addSuccessor(id string) error {
 
 // damageReport says why a member is damaged and has not been repaired, as of its latest request.
 type damageReport struct {
-	text string
-	at   time.Time
+	cause, waits string
+	at           time.Time
 }
 
 // damageReportLife is longer than a damaged member waits between two requests.
 const damageReportLife = 30 * time.Second
 
-// damageOf returns the recent report of a member, or "".
-func (a *admission) damageOf(id string) string {
-	if report, ok := a.damaged.Load(id); ok && time.Since(report.(damageReport).at) < damageReportLife {
-		return report.(damageReport).text
+// damageOf returns the recent report of a member, if any, in both forms of peer.MemberHealth.
+func (a *admission) damageOf(id string) (string, problem.Problem) {
+	stored, _ := a.damaged.Load(id)
+	report, exists := stored.(damageReport)
+	if !exists || time.Since(report.at) >= damageReportLife {
+		return "", problem.Problem{}
 	}
-	return ""
+	kind, name := problem.Unrepaired, a.c.name(id)
+	if errors.Is(&integrity.Damage{Problem: report.cause}, integrity.ErrRollback) {
+		kind = problem.Rollback
+	}
+	return report.cause + "; " + report.waits, kind.At(name, name+" has not been repaired: "+report.cause, report.waits+"; see "+integrity.Runbook)
 }

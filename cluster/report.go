@@ -102,7 +102,7 @@ func (p *pilot) reportUnreachable() {
 		case id == p.c.cfg.Self.ID || p.c.cfg.Registry.Removed(id):
 		case unanswered > unreachableAfter*p.c.timing.Heartbeat && (!reported || otherCluster && !before.otherCluster):
 			p.unreachable[id] = unreachableReport{otherCluster}
-			p.c.log.Warn(unreachable.Explain(p.c.name(id), strings.Join(p.c.addresses(id), ", "), failure))
+			p.c.log.Warn(unreachable.Explain(p.c.name(id), strings.Join(p.c.addresses(id), ", "), failure).String())
 		case unanswered <= peer.SilentAfter && reported:
 			delete(p.unreachable, id)
 			p.c.log.Info(p.c.name(id) + " answers again")

@@ -9,6 +9,7 @@ import (
 	autopilot "github.com/hashicorp/raft-autopilot"
 
 	"jeton/cluster/peer"
+	"jeton/internal/problem"
 )
 
 // survey is how the members have answered a leader in its term.
@@ -194,6 +195,25 @@ func (s *survey) stats(id string) *autopilot.ServerStats {
 	}
 }
 
+// whyUnhealthy explains why stats have made autopilot judge a member unhealthy.
+func (s *survey) whyUnhealthy(id string) problem.Problem {
+	name, leader := s.c.name(id), s.c.name(s.c.cfg.Self.ID)
+	unwell, checkLink := name+" is unwell: ", "check the network and the firewalls between "+name+" and "+leader
+	r, answered := s.latest(id)
+	switch unanswered, _ := s.unanswered(id); {
+	case !answered || unanswered > peer.SilentAfter:
+		return problem.LeaderLink.At(name, unwell+"it does not respond to the leader", checkLink)
+	case r.DiskStalled > 0:
+		stalled := (time.Duration(r.DiskStalled) * time.Millisecond).Round(time.Second)
+		return problem.DiskStalled.At(name, unwell+"it has not been able to write to its disk for "+stalled.String(), "check whether the disk of path.data hangs or is full")
+	case !s.canCall(r):
+		return problem.LeaderLink.At(name, unwell+"it cannot connect to the leader", checkLink)
+	case r.LastContact < 0 || r.LastContact > s.c.autopilot().LastContactThreshold.Milliseconds():
+		return problem.LeaderLink.At(name, unwell+"the leader's heartbeats do not reach it in time", checkLink)
+	}
+	return problem.Unhealthy.At(name, unwell+"its log is behind the leader's", "if this lasts, check its disk and its link to "+leader)
+}
+
 // caughtUp reports whether the member's machine holds nearly everything that this node's
 // does.
 func (s *survey) caughtUp(id string) bool {
@@ -210,7 +230,10 @@ func (s *survey) overview(state *autopilot.State) peer.Overview {
 		if server.HasVotingRights() && s.c.meantToVote(id) {
 			voters++
 		}
-		health := peer.MemberHealth{Healthy: server.Health.Healthy, Silence: -1, Uncallable: s.isUncallable(id), Damage: s.c.admission.damageOf(id)}
+		health := peer.MemberHealth{Healthy: server.Health.Healthy, Silence: -1, Uncallable: s.isUncallable(id)}
+		if health.Damage, health.Problem = s.c.admission.damageOf(id); health.Damage == "" && !health.Healthy {
+			health.Problem = s.whyUnhealthy(id)
+		}
 		if unanswered, known := s.unanswered(id); known {
 			// Rounded up, so that a member that counts as unreachable here does so everywhere.
 			health.Silence = (unanswered + time.Millisecond - 1).Milliseconds()

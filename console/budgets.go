@@ -1,7 +1,7 @@
 package console
 
 import (
-	"jeton/internal/finding"
+	"jeton/internal/budget"
 	"jeton/internal/text/bytesize"
 )
 
@@ -20,13 +20,8 @@ type budgetRow struct {
 	Percent               int64
 }
 
-func (c *console) aboutBudgets(r *request, data *overviewData) error {
-	report, err := c.Security.Budgets(r.Context(), r.who)
-	if err != nil {
-		return err
-	}
+func budgetTableOf(report budget.Report) budgetTable {
 	table := budgetTable{Budget: bytesize.Rounded(report.Budget)}
-	data.facts.Budgets = finding.Budgets{Bytes: report.Budget, OnlyWarn: !report.Enforced}
 	for _, u := range report.Namespaces {
 		switch percent := 100 * u.Bytes / report.Budget; {
 		case percent == 0:
@@ -35,8 +30,6 @@ func (c *console) aboutBudgets(r *request, data *overviewData) error {
 		default:
 			table.Rows = append(table.Rows, budgetRow{u.Name, bytesize.Rounded(u.Bytes), u.Largest, percent})
 		}
-		data.facts.Budgets.Warnings = append(data.facts.Budgets.Warnings, u.Warnings...)
 	}
-	data.Budgets = table
-	return nil
+	return table
 }

@@ -16,6 +16,7 @@ type chart struct {
 	Total, Peak       int64
 	Bars              []bar
 	Gap               string // why calls may be missing
+	LacksNode         bool   // calls may be missing, and one of the page's findings says why
 }
 
 type bar struct {

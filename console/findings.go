@@ -21,8 +21,9 @@ func (c *console) assess(facts finding.Facts) finding.Report {
 	report := finding.Assess(facts, finding.Style{Command: command, Minute: format("2006-01-02 15:04 UTC"), Hour: format("in the hour from 2006-01-02 15:04 UTC")})
 	for i := range report.Findings {
 		f := &report.Findings[i]
+		nodes := append([]finding.Node{{Name: f.Node}}, facts.Nodes...)
 		for _, text := range []*string{&f.Title, &f.Cause, &f.Remedy, &f.Dismissal} {
-			*text = opening(*text, facts.Cluster.Nodes)
+			*text = opening(*text, nodes)
 		}
 	}
 	return report

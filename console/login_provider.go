@@ -35,7 +35,7 @@ func (c *console) providerLink(purpose url.Values) *providerLink {
 		return nil
 	}
 	issuer := c.Security.OAuthIssuer()
-	return &providerLink{c.Provider.Name(), issuer + loginPath + "/start?" + purpose.Encode(), person.IssuerWarning(issuer)}
+	return &providerLink{c.Provider.Name(), issuer + loginPath + "/start?" + purpose.Encode(), person.IssuerWarning(issuer).String()}
 }
 
 // purpose is what a sign-in is for: a command, or else a page of the console.

@@ -2,14 +2,13 @@ package console
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
-	"sync"
+	"time"
 
 	"jeton/admin"
 	"jeton/internal/finding"
-	"jeton/internal/resource"
+	"jeton/internal/finding/gather"
 	"jeton/security"
 	"jeton/security/account"
 )
@@ -25,8 +24,6 @@ type overviewData struct {
 	Totals      []total
 	Delegations []account.Delegation
 	Budgets     budgetTable
-
-	facts finding.Facts
 }
 
 // total is the length of a list.
@@ -35,163 +32,65 @@ type total struct {
 	Count       int
 }
 
+// fileComparisonAge lets all open overviews, which refresh every few seconds, share one comparison.
+const fileComparisonAge = 15 * time.Second
+
+func (c *console) gatherer(r *request) *gather.Gatherer {
+	return &gather.Gatherer{Admin: c.Admin, Security: c.Security, Who: r.who, FilesAge: fileComparisonAge}
+}
+
 func (c *console) overview(r *request) (view, error) {
-	var data overviewData
-	if r.may(account.ActionNodesInfo) && r.may(account.ActionHealth) {
-		// At the same time, so that the members are asked once.
-		var asking sync.WaitGroup
-		var healthErr error
-		asking.Go(func() { data.Health, healthErr = c.Admin.Health(r.Context(), r.who) })
-		info, err := c.Admin.Nodes(r.Context(), r.who)
-		asking.Wait()
-		if err = errors.Join(err, healthErr); err != nil {
-			return view{}, err
-		}
-		data.Nodes = info.Nodes
-		data.facts.Cluster = clusterFacts(data.Health, info)
-	} else {
-		data.facts.Forbidden = []finding.Part{finding.OfNodes}
+	explain := func(err error) string {
+		_, text := c.explain(r.Context(), err)
+		return strings.TrimSuffix(text, ".")
 	}
+	g := c.gatherer(r)
+	if !r.may(account.ActionNodesInfo) || !r.may(account.ActionHealth) {
+		g.Facts.Forbidden = []finding.Part{finding.OfNodes}
+	} else if err := g.ReadNodes(r.Context()); err != nil {
+		return view{}, err
+	}
+	g.ReadRest(r.Context(), explain)
+	data := overviewData{Health: g.Nodes.Health, Nodes: g.Nodes.Nodes, Limited: g.Facts.Forbidden != nil, Budgets: budgetTableOf(g.Budgets)}
 	if r.may(account.ActionMetrics) {
 		data.Rates = c.Rates.last(c.Now())
 	}
-	c.addParts(r, &data)
-	report := c.assess(data.facts)
-	data.Findings, data.Limited = report.Findings, data.facts.Forbidden != nil
-	setVerdicts(data.Services.Rows, report)
+	var accounts int
+	if g.Facts.Has(finding.OfBudgets) { // the accounts take the same privilege
+		found, err := c.Security.SearchServiceAccounts(r.Context(), r.who, security.NameSearch{BuiltInApart: true})
+		if accounts = found.Total; err == nil {
+			data.Delegations, err = c.delegations(r)
+		}
+		if err != nil {
+			g.Facts.Failed(finding.OfBudgets, explain(err))
+		}
+	}
+	report := c.assess(g.Facts)
+	data.Findings, data.Totals = report.Findings, totalsOf(g.Facts, accounts)
+	rows := slices.DeleteFunc(serviceRows(g.Facts, report), func(s serviceRow) bool { return s.Allowed+s.Refused == 0 })
+	slices.SortStableFunc(rows, func(a, b serviceRow) int { return cmp.Compare(b.Allowed+b.Refused, a.Allowed+a.Refused) })
+	data.Services = serviceTable{Rows: rows[:min(len(rows), 5)], Coverage: g.Facts.Calls.Coverage}
 	return view{"overview", "Overview", data}, nil
 }
 
-// addParts reads no further part after a failure, because each part might wait as long, and the nodes matter more.
-func (c *console) addParts(r *request, data *overviewData) {
-	var failure string
-	for _, part := range []struct {
-		name   finding.Part
-		action string
-		add    func(*request, *overviewData) error
-	}{
-		{finding.OfFiles, account.ActionNodesInfo, c.aboutFiles},
-		{finding.OfServices, resource.Services.Actions().Get, c.aboutServices},
-		{finding.OfBudgets, account.ActionGetServiceAccounts, c.aboutAccounts},
-		{finding.OfBudgets, account.ActionGetServiceAccounts, c.aboutBudgets},
-		{finding.OfTokens, account.ActionAllCredentials, c.aboutTokens},
-		{finding.OfTrusts, account.ActionGetIssuers, c.aboutIssuers},
-		{finding.OfTrusts, account.ActionGetTrusts, c.aboutTrusts},
-		{finding.OfRoleMappings, account.ActionGetRoleMappings, c.aboutRoleMappings},
-		{finding.OfPeople, account.ActionGetUser, c.aboutPeople},
-	} {
-		switch {
-		case data.facts.Cluster.Leaderless() && part.name != finding.OfFiles && part.name != finding.OfServices:
-		case !r.may(part.action):
-			data.facts.Forbidden = append(data.facts.Forbidden, part.name)
-		case failure != "":
-			data.facts.Failed(part.name, failure)
-		default:
-			if err := part.add(r, data); err != nil {
-				_, text := c.explain(r.Context(), err)
-				failure = strings.TrimSuffix(text, ".")
-				data.facts.Failed(part.name, failure)
-			}
+// totalsOf returns the lengths of the lists that were read.
+func totalsOf(facts finding.Facts, accounts int) (totals []total) {
+	add := func(part finding.Part, title, page string, count int) {
+		if facts.Has(part) {
+			totals = append(totals, total{title, page, count})
 		}
 	}
-}
-
-func clusterFacts(health admin.Health, info admin.NodesInfo) finding.Cluster {
-	facts := finding.Cluster{Status: health.Status, Reason: health.Reason, Warnings: info.Warnings}
-	for _, n := range info.Nodes {
-		facts.Nodes = append(facts.Nodes, finding.Node{
-			Name: n.Name, State: string(n.State), Answers: n.Answers, CertificateExpires: n.CertificateExpires, AuditEnabled: n.AuditEnabled, Provider: n.Provider,
-		})
-	}
-	return facts
-}
-
-func (c *console) aboutServices(r *request, data *overviewData) (err error) {
-	if data.facts.Cluster.Leaderless() {
-		data.facts.Guards, err = c.Security.ListGuards(r.Context(), r.who)
-		return err
-	}
-	rows, err := c.serviceRows(r, &data.facts)
-	if err != nil {
-		return err
-	}
-	data.Totals = append(data.Totals, total{"Services", "services", len(rows)})
-	if guards := len(data.facts.Guards.Guards); guards > 0 {
-		data.Totals = append(data.Totals, total{"Guards", "fleet", guards})
-	}
-	rows = slices.DeleteFunc(rows, func(s serviceRow) bool { return s.Allowed+s.Refused == 0 })
-	slices.SortStableFunc(rows, func(a, b serviceRow) int { return cmp.Compare(b.Allowed+b.Refused, a.Allowed+a.Refused) })
-	data.Services = serviceTable{Rows: rows[:min(len(rows), 5)], Coverage: data.facts.Calls.Coverage}
-	return nil
-}
-
-func (c *console) aboutAccounts(r *request, data *overviewData) error {
-	found, err := c.Security.SearchServiceAccounts(r.Context(), r.who, security.NameSearch{BuiltInApart: true})
-	if err != nil {
-		return err
-	}
-	data.Totals = append(data.Totals, total{"Service accounts", "accounts", found.Total})
-	data.Delegations, err = c.delegations(r)
-	return err
-}
-
-func (c *console) aboutTokens(r *request, data *overviewData) (err error) {
-	search := func(q security.TokenSearch) (sample finding.Sample) {
-		if err != nil {
-			return sample
-		}
-		var found security.TokenPage
-		found, err = c.Security.SearchTokens(r.Context(), r.who, q)
-		for _, t := range found.Tokens {
-			sample.First = append(sample.First, finding.Token{
-				Account: t.Account, Name: t.Name, Expires: t.Expires, PreviousLastUsed: t.PreviousLastUsed, PreviousUntil: t.PreviousUntil,
-				Renewable: t.Renewable, Enrolled: t.Enrollment.At != 0, AwaitsEnrollment: t.Enrollment.Awaited, SecondHolder: finding.SecondHolder(t.SecondHolder),
-			})
-		}
-		sample.Total = found.Total
-		return sample
-	}
-	if all := search(security.TokenSearch{}); err == nil {
-		data.Totals = append(data.Totals, total{"Tokens", "tokens", all.Total})
-	}
-	data.facts.Tokens = finding.Tokens{
-		ExpiredInUse:  search(security.TokenSearch{ExpiredInUse: true, Limit: finding.SampleSize}),
-		TwoHolders:    search(security.TokenSearch{SecondHolder: true, Actionable: true, Limit: finding.SampleSize}),
-		PreviousInUse: search(security.TokenSearch{OldValueInUse: true, Actionable: true, Limit: finding.SampleSize}),
-		ExpiringSoon:  search(security.TokenSearch{ExpiresWithin: finding.Soon}).Total,
-		Unused:        search(security.TokenSearch{UnusedFor: finding.UnusedFor}).Total,
-		Imported:      search(security.TokenSearch{Imported: true, Actionable: true}).Total,
-	}
-	return err
-}
-
-func (c *console) aboutIssuers(r *request, data *overviewData) error {
-	issuers, err := c.Security.Issuers(r.Context(), r.who, security.IssuerFilter{})
-	if err != nil {
-		return err
-	}
-	data.facts.Issuers = issuers
 	trusts := 0
-	for _, i := range issuers {
+	for _, i := range facts.Issuers {
 		trusts += i.Trusts
 	}
-	if r.may(account.ActionGetTrusts) {
-		data.Totals = append(data.Totals, total{"Trusts", "trusts", trusts})
+	add(finding.OfServices, "Services", "services", len(facts.Services))
+	if guards := len(facts.Guards.Guards); guards > 0 {
+		add(finding.OfServices, "Guards", "fleet", guards)
 	}
-	data.Totals = append(data.Totals, total{"Issuers", "issuers", len(issuers)})
-	return nil
-}
-
-func (c *console) aboutTrusts(r *request, data *overviewData) error {
-	unused, err := c.Security.Trusts(r.Context(), r.who, security.TrustFilter{UnusedFor: finding.UnusedFor})
-	data.facts.UnusedTrusts = len(unused)
-	return err
-}
-
-func (c *console) aboutPeople(r *request, data *overviewData) error {
-	people, err := c.Security.DisabledAtEarlierProvider(r.Context(), r.who)
-	for _, p := range people {
-		data.facts.DisabledEarlier = append(data.facts.DisabledEarlier, p.Username)
-	}
-	return err
+	add(finding.OfBudgets, "Service accounts", "accounts", accounts)
+	add(finding.OfTokens, "Tokens", "tokens", facts.Tokens.Total)
+	add(finding.OfTrusts, "Trusts", "trusts", trusts)
+	add(finding.OfTrusts, "Issuers", "issuers", len(facts.Issuers))
+	return totals
 }

@@ -54,12 +54,3 @@ func readAudience(r *request, body resource.Body) error {
 	}
 	return r.refuseTokens("groups", "usernames", "claims")
 }
-
-func (c *console) aboutRoleMappings(r *request, data *overviewData) error {
-	mappings, err := c.Security.Records(r.Context(), r.who, resource.RoleMappings, nil)
-	data.facts.RoleMappings = map[string]*rolemapping.Mapping{}
-	for _, m := range mappings {
-		data.facts.RoleMappings[m.Name] = m.Settings.(*rolemapping.Mapping)
-	}
-	return err
-}

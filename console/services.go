@@ -32,44 +32,18 @@ type serviceRow struct {
 	Verdict     finding.Verdict
 }
 
-// serviceRows returns the services that the caller may see, in the order of their names, and adds their facts.
-func (c *console) serviceRows(r *request, facts *finding.Facts) (rows []serviceRow, _ error) {
-	count, records, err := c.Security.RecordsSeq(r.Context(), r.who, resource.Services, nil)
-	if err != nil {
-		return nil, err
-	}
-	err = c.readActivity(r, facts, count > 0)
+// serviceRows returns the services in the order of their names.
+func serviceRows(facts finding.Facts, report finding.Report) (rows []serviceRow) {
 	traffic := map[string]service.Traffic{}
 	for _, t := range facts.Calls.Services {
 		traffic[t.Service] = t
 	}
-	for rec := range records {
-		if t, exists := traffic[rec.Name]; exists {
-			s := rec.Settings.(*service.Service)
-			facts.Services = append(facts.Services, finding.ServiceOf(rec.Name, *s))
-			rows = append(rows, serviceRow{Traffic: t, Description: s.Description, Rules: len(s.Allow), Unprotected: servicelint.Unprotected(*s), Outage: s.Outage})
+	for _, s := range facts.Services {
+		if t, exists := traffic[s.Name]; exists {
+			rows = append(rows, serviceRow{t, s.Description, s.Rules, s.Observed || s.Public, s.Outage, report.Services[s.Name]})
 		}
 	}
-	return rows, err
-}
-
-// readActivity adds the guards and the fleet to the facts, and the calls if there are services.
-func (c *console) readActivity(r *request, facts *finding.Facts, hasServices bool) error {
-	var asking sync.WaitGroup
-	var callsErr, guardsErr, fleetErr error
-	if hasServices {
-		asking.Go(func() { facts.Calls, callsErr = c.Security.CallSummary(r.Context(), r.who) })
-	}
-	asking.Go(func() { facts.Guards, guardsErr = c.Security.ListGuards(r.Context(), r.who) })
-	asking.Go(func() { facts.Fleet, fleetErr = c.Security.ListFleet(r.Context(), r.who) })
-	asking.Wait()
-	return cmp.Or(callsErr, guardsErr, fleetErr)
-}
-
-func setVerdicts(rows []serviceRow, report finding.Report) {
-	for i := range rows {
-		rows[i].Verdict = report.Services[rows[i].Service]
-	}
+	return rows
 }
 
 // serviceTable is a page of the list of services.
@@ -82,9 +56,9 @@ type serviceTable struct {
 }
 
 func (c *console) services(r *request) (view, error) {
-	var facts finding.Facts
-	rows, err := c.serviceRows(r, &facts)
-	setVerdicts(rows, c.assess(facts))
+	g := c.gatherer(r)
+	err := g.ReadServices(r.Context())
+	facts, rows := g.Facts, serviceRows(g.Facts, c.assess(g.Facts))
 	data, show := serviceTable{Coverage: facts.Calls.Coverage, Record: serviceEditor.blank(), pager: pagerOf(r, "services")}, r.FormValue("show")
 	refusing := map[string]bool{}
 	for _, refusal := range facts.Calls.Refusals {
@@ -154,10 +128,11 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 	if err != nil {
 		return servicePage{}, err
 	}
-	awaitFacts := inBackground(func() (facts finding.Facts, err error) {
-		facts.Services = []finding.Service{finding.ServiceOf(rec.Name, *rec.Settings.(*service.Service))}
-		err = c.readActivity(r, &facts, true)
-		return facts, err
+	awaitFacts := inBackground(func() (finding.Facts, error) {
+		g := c.gatherer(r)
+		g.Facts.Services = []finding.Service{finding.ServiceOf(rec.Name, *rec.Settings.(*service.Service))}
+		err := g.ReadActivity(r.Context())
+		return g.Facts, err
 	})
 	awaitHour := inBackground(func() (service.Hour, error) { return c.Security.LastHour(r.Context(), r.who, rec.Name) })
 	found, calls, err := c.Security.CallersSeq(r.Context(), r.who, rec.Name)
@@ -167,6 +142,7 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 		return servicePage{}, err
 	}
 	facts.KeepGuardsOf(rec.Name)
+	facts.Calls.MissingNodes = slices.Concat(facts.Calls.MissingNodes, found.MissingNodes, hour.MissingNodes)
 	report := c.assess(facts)
 	data := servicePage{
 		Record: rec, Settings: rec.Settings.(*service.Service), Coverage: found.Coverage, Unused: map[string]bool{},
@@ -194,7 +170,7 @@ func (p *servicePage) markGaps(calls iter.Seq[service.Calls]) {
 	for i := range p.Charts {
 		switch hour := &p.Hour.Charts[i]; {
 		case p.Hour.MissingNodes != nil:
-			hour.Gap = "the calls at " + formatNames(p.Hour.MissingNodes) + " are missing"
+			hour.LacksNode = true
 		case p.Hour.Crowded:
 			hour.Gap = "the namespace has more busy services than a node follows by the minute"
 		case p.Hour.Restarted:
@@ -202,9 +178,7 @@ func (p *servicePage) markGaps(calls iter.Seq[service.Calls]) {
 		case hour.Total < recent[hour.Outcome]:
 			hour.Gap = "the list of callers has calls that no node has counted by the minute"
 		}
-		if p.Coverage.MissingNodes != nil {
-			p.Charts[i].Gap = "the latest calls at " + formatNames(p.Coverage.MissingNodes) + " are missing"
-		}
+		p.Charts[i].LacksNode = p.Coverage.MissingNodes != nil
 	}
 }
 

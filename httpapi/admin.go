@@ -10,11 +10,15 @@ import (
 
 func (s *server) members(ctx context.Context, r *request) (answer, error) {
 	info, err := s.admin.Nodes(ctx, r.who)
+	return ok(membersOf(info)), err
+}
+
+func membersOf(info admin.NodesInfo) response.Members {
 	body := response.Members{ClusterName: info.ClusterName, Nodes: []response.Member{}, Consistency: info.Consistency, Level: info.Level, Warnings: info.Warnings}
 	for _, n := range info.Nodes {
 		body.Nodes = append(body.Nodes, memberOf(n))
 	}
-	return ok(body), err
+	return body
 }
 
 func memberOf(n admin.Node) response.Member {

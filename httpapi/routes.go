@@ -110,7 +110,7 @@ var routes = []route{
 	{methods: "DELETE", path: tokenPath, handler: (*server).deleteToken, params: writeParams, findOut: findToken},
 	{methods: "POST", path: tokenPath + "/_clear_cache", handler: (*server).clearTokenCache, reads: true, bareNameError: true},
 	{methods: "GET", path: credentialPath, handler: (*server).credentials, params: detailParams},
-	{methods: "GET", path: servicePath + "/_credentials", handler: (*server).allCredentials, params: params{"unused_for": timeValue, "imported": boolean, "created_by": anything}},
+	{methods: "GET", path: servicePath + "/_credentials", handler: (*server).allCredentials, params: params{"unused_for": timeValue, "expires_within": timeValue, "imported": boolean, "created_by": anything}},
 	{methods: "GET", path: "/_jeton/left_behind", handler: (*server).leftBehind, params: params{"name": anything}},
 	{methods: "POST", path: importPath, handler: (*server).importKeys, body: requiredBody, action: account.ActionImportTokens, findOut: findImport},
 	{methods: "POST", path: inspectValuePath, handler: (*server).inspectValue, body: requiredBody, action: account.ActionAllCredentials, reads: true},
@@ -218,6 +218,7 @@ var routes = []route{
 	{methods: "GET", path: "/_jeton/role/:name/holders", handler: (*server).roleHolders},
 
 	{methods: "GET", path: "/_jeton/nodes", handler: (*server).members},
+	{methods: "GET", path: "/_jeton/facts", handler: (*server).facts},
 	{methods: "GET", path: "/_jeton/files", handler: (*server).compareFiles, params: params{"account": anything}},
 	{methods: "POST", path: "/_jeton/nodes/_verify", handler: (*server).verifyNodes, timeout: verifyTimeout, reads: true},
 	{methods: "DELETE", path: "/_jeton/nodes/:name", handler: (*server).removeNode, findOut: findMembers},

@@ -93,12 +93,27 @@ type accountCredential struct {
 	security.TokenInfo
 }
 
+func (s *server) expiringCredentials(ctx context.Context, r *request, text string) (answer, error) {
+	if r.flag("imported") || r.params["created_by"] != "" || r.params["unused_for"] != "" {
+		return answer{}, illegalArgument("[expires_within] cannot be combined with [unused_for], [imported] or [created_by]")
+	}
+	within, err := parseTime("expires_within", text)
+	if err != nil {
+		return answer{}, err
+	}
+	count, tokens, err := s.security.ExpiringCredentials(ctx, r.who, within)
+	return long(object{{"count", count}, {"credentials", credentialsOf(tokens)}}), err
+}
+
 // allCredentials lists the tokens of all accounts, or with ?unused_for= those that nobody has
 // used for that time.
 func (s *server) allCredentials(ctx context.Context, r *request) (answer, error) {
 	unusedFor, err := r.unusedFor()
 	if err != nil {
 		return answer{}, err
+	}
+	if within, given := r.params["expires_within"]; given {
+		return s.expiringCredentials(ctx, r, within)
 	}
 	if name, given := r.params["created_by"]; given {
 		return s.credentialsCreatedBy(ctx, r, name, unusedFor)

@@ -17,6 +17,7 @@ import (
 
 	"jeton/admin/backup"
 	"jeton/internal/diskspace"
+	"jeton/internal/problem"
 	"jeton/internal/system/localfile"
 	"jeton/node/settings"
 	"jeton/security/token"
@@ -58,13 +59,13 @@ func (b *backups) read() backupStats {
 	return b.stats
 }
 
-// warning says that scheduled backups fail for lack of space, or returns "".
-func (b *backups) warning() string {
+// warning reports that scheduled backups fail for lack of space.
+func (b *backups) warning() problem.Problem {
 	if !b.read().noRoom {
-		return ""
+		return problem.Problem{}
 	}
-	return "scheduled backups fail at " + b.n.Name() + ": another backup would leave too little room on the disk of path.data; " +
-		"enlarge the disk, move old backups off it and lower backup.keep, or set backup.path to another disk"
+	return problem.BackupsFail.At(b.n.Name(), "scheduled backups fail at "+b.n.Name()+": another backup would leave too little room on the disk of path.data",
+		"enlarge the disk, move old backups off it and lower backup.keep, or set backup.path to another disk")
 }
 
 // keep makes backups until the node stops. The interval starts at the end of the previous

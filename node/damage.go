@@ -17,6 +17,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/comparison"
 	"jeton/internal/integrity"
+	"jeton/internal/problem"
 	"jeton/security/audit"
 )
 
@@ -172,13 +173,14 @@ func (n *Node) lastRepair() *fsm.Repair {
 // repairReported is how long the status names a repair.
 const repairReported = 24 * time.Hour
 
-// repairWarning returns a warning about a recent repair, or "".
-func (n *Node) repairWarning() string {
+// repairWarning reports a recent repair.
+func (n *Node) repairWarning() problem.Problem {
 	r := n.lastRepair()
 	if r == nil || n.clock.Now().Sub(time.UnixMilli(r.At)) > repairReported {
-		return ""
+		return problem.Problem{}
 	}
-	return fmt.Sprintf("%s repaired itself at %s, because %s; check its disk, and see %s", n.Name(), time.UnixMilli(r.At).UTC().Format(time.RFC3339), r.Cause, integrity.Runbook)
+	return problem.Repaired.At(n.Name(), fmt.Sprintf("%s repaired itself at %s, because %s", n.Name(), time.UnixMilli(r.At).UTC().Format(time.RFC3339), r.Cause),
+		"check its disk, and see "+integrity.Runbook)
 }
 
 // remainingDamage returns damage with which the node keeps serving, or nil.
@@ -189,20 +191,22 @@ func (n *Node) remainingDamage() *integrity.Damage {
 	return n.findings.identity.Load()
 }
 
-// integrityProblem says why the cluster must not be green because of this node's data, or "".
-func (n *Node) integrityProblem() string {
+// integrityProblem says why the cluster must not be green because of this node's data.
+func (n *Node) integrityProblem() problem.Problem {
 	if damage := n.remainingDamage(); damage != nil {
-		return fmt.Sprintf("at %s, %s; the node works, but may not start again; see %s", n.Name(), damage, integrity.Runbook)
+		return problem.Damaged.At(n.Name(), fmt.Sprintf("at %s, %s; the node works, but may not start again", n.Name(), damage), "see "+integrity.Runbook+" before you restart it")
 	}
 	if kinds := n.comparer.Differences(); kinds != nil {
-		return fmt.Sprintf("the state of %s differs from that of other nodes, in %s; run `jeton node verify`, and see %s", n.Name(), strings.Join(kinds, ", "), integrity.Runbook)
+		return problem.Diverged.At(n.Name(), fmt.Sprintf("the state of %s differs from that of other nodes, in %s", n.Name(), strings.Join(kinds, ", ")),
+			"run `jeton node verify`, and see "+integrity.Runbook)
 	}
 	if c := n.adapter.cluster.Load(); c != nil {
 		if err := cmp.Or(c.Unverified(), *cmp.Or(n.findings.identityErr.Load(), new(error))); err != nil {
-			return fmt.Sprintf("%s cannot verify its files: %v; the node works, but may not start again; check the permissions and the disk of path.data", n.Name(), err)
+			return problem.Unverified.At(n.Name(), fmt.Sprintf("%s cannot verify its files: %v; the node works, but may not start again", n.Name(), err),
+				"check the permissions and the disk of path.data")
 		}
 	}
-	return ""
+	return problem.Problem{}
 }
 
 // verifyFiles checks this node's files now.

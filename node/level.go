@@ -3,6 +3,8 @@ package node
 import (
 	"cmp"
 	"fmt"
+
+	"jeton/internal/problem"
 )
 
 // maxLevel is the highest feature level to which this node lets the cluster rise. The node still applies
@@ -12,15 +14,17 @@ func (n *Node) maxLevel() int {
 }
 
 // levelWarning says what node.max_feature_level holds back, or that it cannot keep an upgrade reversible.
-func (n *Node) levelWarning() string {
+func (n *Node) levelWarning() problem.Problem {
 	limit, supported, current := n.opts.Settings.NodeMaxFeatureLevel, n.state.Level(), n.state.Current().Level()
+	reset := fmt.Sprintf("set it to %d or remove it", current)
 	switch {
 	case limit == 0 || limit == supported:
-		return ""
+		return problem.Problem{}
 	case limit > supported:
-		return fmt.Sprintf("node.max_feature_level of %s is %d and has no effect, because its release supports only level %d; set it to %d or remove it", n.Name(), limit, supported, current)
+		return problem.LevelLimited.At(n.Name(), fmt.Sprintf("node.max_feature_level of %s is %d and has no effect, because its release supports only level %d", n.Name(), limit, supported), reset)
 	case limit < current:
-		return fmt.Sprintf("node.max_feature_level of %s is %d, but the cluster is already at level %d and cannot go back; set it to %d or remove it", n.Name(), limit, current, current)
+		return problem.LevelLimited.At(n.Name(), fmt.Sprintf("node.max_feature_level of %s is %d, but the cluster is already at level %d and cannot go back", n.Name(), limit, current), reset)
 	}
-	return fmt.Sprintf("%s holds the feature level at %d, although its release supports %d; remove node.max_feature_level once you need no rollback", n.Name(), limit, supported)
+	return problem.LevelLimited.At(n.Name(), fmt.Sprintf("%s holds the feature level at %d, although its release supports %d", n.Name(), limit, supported),
+		"remove node.max_feature_level once you need no rollback")
 }

@@ -174,7 +174,7 @@ func nodeNumbers() []nodeNumber {
 		{name: evictions, help: evictionsHelp, label: "of", value: "request", kind: counter, always: true, of: func(r reading) float64 { return float64(r.clients.EvictedRequests) }},
 
 		{name: "jeton_disk_free_bytes", help: "Free space on the disk of path.data. Missing while it is unknown.", kind: gauge, fromDisk: true, of: func(r reading) float64 { return float64(r.disk.FreeBytes) }},
-		{name: "jeton_disk_low", help: "1 while the disk of path.data is low on space or inodes, else 0. Missing while that is unknown.", kind: gauge, fromDisk: true, of: func(r reading) float64 { return oneIf(r.disk.Warning("") != "") }},
+		{name: "jeton_disk_low", help: "1 while the disk of path.data is low on space or inodes, else 0. Missing while that is unknown.", kind: gauge, fromDisk: true, of: func(r reading) float64 { return oneIf(r.disk.Warning("").Exists()) }},
 
 		{name: "jeton_backup_interval_seconds", help: "The setting backup.interval; 0: this node makes no backups by itself.", kind: gauge, always: true, of: func(r reading) float64 { return r.backups.interval.Seconds() }},
 		{name: "jeton_backup_last_success_timestamp_seconds", help: "When this node's newest backup was made, in Unix time; 0: there is none.", kind: gauge, always: true, of: func(r reading) float64 { return unixSeconds(r.backups.last) }},

@@ -9,6 +9,7 @@ import (
 
 	"jeton/cluster/formation"
 	"jeton/cluster/peer"
+	"jeton/internal/problem"
 	"jeton/internal/system/logthrottle"
 	"jeton/internal/system/unreachable"
 )
@@ -39,22 +40,22 @@ func (n *Node) metOtherCluster(other peer.OtherCluster) {
 	c.mu.Unlock()
 	switch {
 	case other.Incoming && c.loggedIn.Due(logthrottle.Own):
-		n.log.Warn(n.expectedElsewhere())
+		n.log.Warn(n.expectedElsewhere().String())
 	case !other.Incoming && c.loggedOut.Due(logthrottle.Own):
 		n.log.Warn("a node of another cluster answers at a member's address; `jeton status` names the member, and "+unreachable.SecondCluster+" has the remedy", "cluster", other.Name, "host", other.Host)
 	}
 }
 
-// expectedElsewhere returns a warning while another cluster keeps connecting to this node, else "".
-func (n *Node) expectedElsewhere() string {
+// expectedElsewhere returns a warning while another cluster keeps connecting to this node.
+func (n *Node) expectedElsewhere() problem.Problem {
 	c := &n.contacts
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if time.Since(c.incoming) > contactLasts {
-		return ""
+		return problem.Problem{}
 	}
-	return fmt.Sprintf("another cluster, [%s], expects one of its members at the address of %s, and connects from %s; if %[2]s was that member and lost its data, stop it and follow %[4]s",
-		c.caller.Name, n.Name(), c.caller.Host, unreachable.SecondCluster)
+	cause := fmt.Sprintf("another cluster, [%s], expects one of its members at the address of %s, and connects from %s", c.caller.Name, n.Name(), c.caller.Host)
+	return problem.SecondCluster.At(n.Name(), cause, "if "+n.Name()+" was that member and lost its data, stop it and follow "+unreachable.SecondCluster)
 }
 
 // seesOtherCluster reports whether there was a recent contact, or a seed host belongs to another cluster.
@@ -65,12 +66,13 @@ func (n *Node) seesOtherCluster() bool {
 	return time.Since(n.contacts.latest) <= contactLasts || atSeedHosts != nil && len(*atSeedHosts) > 0
 }
 
-// bootstrapLeftOn returns a warning if a member of several was restarted with --bootstrap, else "".
-func (n *Node) bootstrapLeftOn() string {
+// bootstrapLeftOn returns a warning if a member of several was restarted with --bootstrap.
+func (n *Node) bootstrapLeftOn() problem.Problem {
 	if !n.opts.Bootstrap || !n.rejoined || len(n.adapter.Members()) < 2 {
-		return ""
+		return problem.Problem{}
 	}
-	return n.Name() + " was started with --bootstrap, so it would start a second cluster after losing its data; remove the flag, for example from /etc/default/jeton, and restart it"
+	return problem.BootstrapOn.At(n.Name(), n.Name()+" was started with --bootstrap, so it would start a second cluster after losing its data",
+		"remove the flag, for example from /etc/default/jeton, and restart it")
 }
 
 // otherClusters stores and logs which hosts of discovery.seed_hosts belong to other

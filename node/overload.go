@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"jeton/internal/overload"
+	"jeton/internal/problem"
 	"jeton/internal/system/logthrottle"
 )
 
@@ -36,13 +37,13 @@ func (n *Node) runGate() error {
 	return nil
 }
 
-func (n *Node) latenessWarning() string {
+func (n *Node) latenessWarning() problem.Problem {
 	late := n.gate.Lateness()
 	if late.Lasted < lastingLateness {
-		return ""
+		return problem.Problem{}
 	}
-	return fmt.Sprintf("%s has been late for %v, recently by up to %v: it is overloaded, lacks CPU time or was paused; see docs/operate/overload.md",
-		n.Name(), late.Lasted.Round(time.Second), late.Recent.Round(time.Millisecond))
+	return problem.Late.At(n.Name(), fmt.Sprintf("%s has been late for %v, recently by up to %v: it is overloaded, lacks CPU time or was paused",
+		n.Name(), late.Lasted.Round(time.Second), late.Recent.Round(time.Millisecond)), "see docs/operate/overload.md")
 }
 
 func overloadNumbers() []nodeNumber {

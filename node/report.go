@@ -1,30 +1,33 @@
 package node
 
 import (
-	"slices"
 	"time"
 
 	"jeton/admin"
+	"jeton/internal/problem"
 )
 
 // report is what this node tells the others about itself.
 func (n *Node) report() admin.NodeReport {
-	r := admin.NodeReport{ClockOffset: n.clock.Offset(), Settings: n.opts.Settings.MustAgree(), Integrity: n.integrityProblem()}
-	warnings := []string{n.clock.Hold(n.Name()), n.bootstrapLeftOn(), n.diskSpace().Warning(n.Name()), n.backups.warning(), n.repairWarning(), n.latenessWarning(), n.levelWarning()}
+	damage, secondCluster := n.integrityProblem(), problem.Problem{}
+	warnings := []problem.Problem{n.clock.Hold(n.Name()), n.bootstrapLeftOn(), n.diskSpace().Warning(n.Name()), n.backups.warning(), n.repairWarning(), n.latenessWarning(), n.levelWarning()}
 	// A node that bootstraps again is alone. A larger cluster stays green, so that an
 	// unauthenticated client cannot hold up a rolling restart.
 	if len(n.adapter.Members()) == 1 {
-		r.SecondCluster = n.expectedElsewhere()
+		secondCluster = n.expectedElsewhere()
 	} else {
 		warnings = append(warnings, n.expectedElsewhere())
 	}
 	if n.provider != nil {
 		if warning := n.provider.Warning(); warning != "" {
-			warnings = append(warnings, "at "+n.Name()+", "+warning)
+			warnings = append(warnings, problem.ClientSecret.At(n.Name(), "at "+n.Name()+", "+warning, ""))
 		}
 	}
-	r.Warnings = slices.DeleteFunc(warnings, func(w string) bool { return w == "" })
-	return r
+	warnings = problem.Existing(warnings...)
+	return admin.NodeReport{
+		ClockOffset: n.clock.Offset(), Settings: n.opts.Settings.MustAgree(), Problems: append(problem.Existing(damage, secondCluster), warnings...),
+		Integrity: damage.String(), SecondCluster: secondCluster.String(), Warnings: problem.Sentences(warnings),
+	}
 }
 
 // warnOfDifferences logs how this node's setup could harm the cluster, as soon as it knows the members.
@@ -41,10 +44,8 @@ func (n *Node) warnOfDifferences() {
 		}
 	}
 	n.certs.caughtUp.Store(true)
-	for _, warning := range []string{n.bootstrapLeftOn(), n.levelWarning()} {
-		if warning != "" {
-			n.log.Warn(warning)
-		}
+	for _, warning := range problem.Existing(n.bootstrapLeftOn(), n.levelWarning()) {
+		n.log.Warn(warning.String())
 	}
 	for _, difference := range n.admin.LocalDifferences(n.ctx) {
 		n.log.Warn(difference)

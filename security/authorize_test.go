@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
@@ -249,6 +250,14 @@ var useCases = []struct {
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, _, err := s.AllCredentialsSeq(ctx, who, -1)
+			return err
+		},
+	},
+	{
+		"ExpiringCredentials", "cluster:admin/xpack/security/service_account/credential/list",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, _, err := s.ExpiringCredentials(ctx, who, time.Hour)
 			return err
 		},
 	},
@@ -747,6 +756,7 @@ var withoutIdentity = map[string]string{
 	"Propose":               "a step of such operations, and it checks their caller again",
 	"ProposeIn":             "a step of such operations, and it checks their caller again",
 	"Fresh":                 "a step of such operations",
+	"Now":                   "a step of such operations",
 	"CheckTLS":              "a step of such operations",
 	"CheckLevel":            "a step of such operations",
 	"CreatorMayInvite":      "a step of admitting a node, whose credential is the join token",

@@ -229,3 +229,6 @@ type Auditor interface {
 	// Latest returns the last recorded events, the oldest first.
 	Latest() ([]audit.Entry, error)
 }
+
+// Now returns the time by which this node decides whether a credential has expired.
+func (s *Service) Now() time.Time { return s.now() }

@@ -367,6 +367,16 @@ func (s *Service) gatherForUnused(ctx context.Context, unusedFor time.Duration) 
 	}
 }
 
+// ExpiringCredentials is like AllCredentialsSeq for the tokens that TokenSearch.ExpiresWithin selects.
+func (s *Service) ExpiringCredentials(ctx context.Context, who Identity, within time.Duration) (count int, tokens iter.Seq[TokenInfo], err error) {
+	visible, err := s.checkAllCredentials(ctx, who)
+	if err != nil {
+		return 0, nil, err
+	}
+	search, state, now := TokenSearch{ExpiresWithin: within}, s.state.Current(), s.now()
+	return s.listCredentials(ctx, visible, 0, func(t *fsm.ServiceToken) bool { return within > 0 && search.selects(state, t, now) })
+}
+
 func (s *Service) listCredentials(ctx context.Context, visible visible, unusedFor time.Duration, wanted func(*fsm.ServiceToken) bool) (count int, tokens iter.Seq[TokenInfo], err error) {
 	state, unused, err := s.unusedIn(ctx, unusedFor)
 	if err != nil {

@@ -6,7 +6,11 @@
 // and errors in which cluster, security, admin and node speak about nodes.
 package peer
 
-import "time"
+import (
+	"time"
+
+	"jeton/internal/problem"
+)
 
 // AnyTerm lets whichever node leads propose an entry.
 const AnyTerm = 0
@@ -77,6 +81,8 @@ type MemberHealth struct {
 	Damage string `json:"damage,omitempty"`
 	// Behind is set if the member lacks an entry that was committed BehindAfter ago.
 	Behind bool `json:"behind,omitempty"`
+	// Problem says why the member is damaged or not Healthy, if the leader knows.
+	Problem problem.Problem `json:"problem,omitzero"`
 }
 
 // BehindAfter is how long a member may lack a committed entry before it counts as catching up. The number of

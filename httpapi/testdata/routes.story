@@ -166,3 +166,15 @@ GET /_jeton/files?account=elastic/fleet-server
 --- 200
 
 {"complete":false,"not_compared":["node3"],"differing":0,"partial":0,"entries":[],"warnings":[],"notes":["the comparison of the nodes' files is incomplete: node3 failed: did not answer in time"]}
+
+=== the facts for findings
+GET /_jeton/facts
+--- 200
+
+{}
+
+=== the tokens that expire soon
+GET /_security/service/_credentials?expires_within=30d
+--- 200
+
+{}

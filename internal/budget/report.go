@@ -7,6 +7,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/internal/problem"
 	"jeton/internal/text/bytesize"
 )
 
@@ -27,12 +28,13 @@ type Report struct {
 
 // Usage is the usage of one Budget.
 type Usage struct {
-	Name     string           `json:"name"`
-	Bytes    int64            `json:"stored_in_bytes"`
-	Kinds    map[string]int64 `json:"kinds_in_bytes"`
-	Largest  string           `json:"largest_kind,omitempty"` // "" if nothing is stored
-	Logins   int64            `json:"logins_in_bytes"`
-	Warnings []string         `json:"warnings,omitempty"`
+	Name     string            `json:"name"`
+	Bytes    int64             `json:"stored_in_bytes"`
+	Kinds    map[string]int64  `json:"kinds_in_bytes"`
+	Largest  string            `json:"largest_kind,omitempty"` // "" if nothing is stored
+	Logins   int64             `json:"logins_in_bytes"`
+	Warnings []string          `json:"warnings,omitempty"`
+	Problems []problem.Problem `json:"-"` // the Warnings with their codes
 }
 
 func (u *Usage) add(kind string, bytes int64) {
@@ -75,7 +77,8 @@ func (t *Table) Report(state *fsm.State, lapsed Lapsed, visible func(owner strin
 	for b, u := range usages {
 		if shown[b] {
 			u.Logins = max(0, u.Logins-lapsed.bytes[b])
-			u.Warnings = r.warnings(b, u)
+			u.Problems = r.warnings(b, u)
+			u.Warnings = problem.Sentences(u.Problems)
 			r.Namespaces = append(r.Namespaces, *u)
 		}
 	}
@@ -101,18 +104,19 @@ func (t *Table) Warning(before, after *fsm.State, c Change) string {
 	return ""
 }
 
-func (r Report) warnings(b Budget, u *Usage) (warnings []string) {
+func (r Report) warnings(b Budget, u *Usage) (warnings []problem.Problem) {
 	refused := "are refused"
 	if !r.Enforced {
 		refused = "will be refused once budgets are enforced"
 	}
+	const orRaise = ", or ask an administrator to raise the cluster setting namespace.budget"
 	if percent := 100 * u.Bytes / r.Budget; percent >= warnAt {
-		warnings = append(warnings, fmt.Sprintf("%s uses %d%% of its budget of %s, most of it for %s; beyond it, the team's additions %s: "+
-			"%s, or ask an administrator to raise the cluster setting namespace.budget", b.subject(), percent, bytesize.Text(r.Budget), u.Largest, refused, u.remedy()))
+		cause := fmt.Sprintf("%s uses %d%% of its budget of %s, most of it for %s", b.subject(), percent, bytesize.Text(r.Budget), u.Largest)
+		warnings = append(warnings, problem.BudgetLow.New(cause, "beyond it, the team's additions "+refused+": "+u.remedy()+orRaise))
 	}
 	if percent := 100 * u.Logins / r.LoginLimit; percent >= warnAt {
-		warnings = append(warnings, fmt.Sprintf("the access tokens of %s take %d%% of their limit of %s; beyond it, logins %s: "+
-			"let clients reuse their access tokens, or ask an administrator to raise the cluster setting namespace.budget", b.subject(), percent, bytesize.Rounded(r.LoginLimit), refused))
+		cause := fmt.Sprintf("the access tokens of %s take %d%% of their limit of %s", b.subject(), percent, bytesize.Rounded(r.LoginLimit))
+		warnings = append(warnings, problem.BudgetLow.New(cause, "beyond it, logins "+refused+": let clients reuse their access tokens"+orRaise))
 	}
 	return warnings
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"jeton/internal/integrity"
+	"jeton/internal/problem"
 )
 
 const (
@@ -69,11 +70,11 @@ func (s *solo) follow(v view, believed []time.Time, boot time.Duration) {
 	s.observe(v.reached, boot)
 }
 
-// Hold says that the node with that name does not believe a leap yet, and what to do. It is empty without a hold.
-func (c *Clock) Hold(name string) string {
+// Hold says that the node with that name does not believe a leap yet, and what to do. It is zero without a hold.
+func (c *Clock) Hold(name string) problem.Problem {
 	v := c.view.Load()
 	if v.holdEnd == 0 {
-		return ""
+		return problem.Problem{}
 	}
 	leap := v.reached.Sub(v.believed)
 	var what string
@@ -87,11 +88,12 @@ func (c *Clock) Hold(name string) string {
 	default:
 		what = "%s finds that the cluster was down for %s, or that the voters' clocks have leaped ahead, so it delays purging expired records"
 	}
-	return fmt.Sprintf(what+" for another %s. If the date is wrong, correct it", name, roughly(leap.Abs()), roughly(max(0, v.holdEnd-c.cfg.Boot())))
+	cause := fmt.Sprintf(what+" for another %s", name, roughly(leap.Abs()), roughly(max(0, v.holdEnd-c.cfg.Boot())))
+	return problem.ClockLeap.At(name, cause, "if the date is wrong, correct it")
 }
 
 func (c *Clock) logHold() {
-	if warning := c.Hold("this node"); warning != "" {
+	if warning := c.Hold("this node").String(); warning != "" {
 		c.cfg.Logger.Warn(warning)
 	} else {
 		c.cfg.Logger.Info("this node has resumed purging expired records")

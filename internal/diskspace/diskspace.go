@@ -8,6 +8,7 @@ import (
 	"io"
 	"sync/atomic"
 
+	"jeton/internal/problem"
 	"jeton/internal/system/machine"
 	"jeton/internal/text/bytesize"
 )
@@ -137,8 +138,8 @@ func (d Reading) nearlyFull(node string) *Error {
 	}
 }
 
-// Warning says what the node's disk lacks and what to do, or returns "".
-func (d Reading) Warning(node string) string {
+// Warning says what the node's disk lacks and what to do.
+func (d Reading) Warning(node string) problem.Problem {
 	switch {
 	case d.Known() && d.FreeBytes < d.wanted():
 		full := d.nearlyFull(node)
@@ -148,10 +149,10 @@ func (d Reading) Warning(node string) string {
 		if !d.fits(BulkFiles, 0) {
 			full.Cause += ", and any backups and audit log on that disk are paused"
 		}
-		return full.Error()
+		return problem.DiskLow.At(node, full.Cause, full.Remedy)
 	case d.Known() && d.FreeInodes < min(d.Inodes/10, maxWantedInodes):
-		return fmt.Sprintf("the disk of path.data at %s is nearly full: %d of %d inodes are free; delete files that you do not need, or enlarge the disk",
-			node, d.FreeInodes, d.Inodes)
+		return problem.DiskLow.At(node, fmt.Sprintf("the disk of path.data at %s is nearly full: %d of %d inodes are free", node, d.FreeInodes, d.Inodes),
+			"delete files that you do not need, or enlarge the disk")
 	}
-	return ""
+	return problem.Problem{}
 }

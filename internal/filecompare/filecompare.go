@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/internal/problem"
 	"jeton/internal/system/longlock"
 )
 
@@ -54,8 +55,8 @@ func (d *Digests) Add(key []byte, file, name, content string) {
 // Result is a comparison of all entries. It is shared, and must not be changed.
 type Result struct {
 	differing, partial  []FileEntry
-	skipped, unreadable []string // sentences about nodes, and about files
-	withoutTokens       []string // the nodes whose tokens were not compared
+	skipped, unreadable []problem.Problem // about nodes, and about files
+	withoutTokens       []string          // the nodes whose tokens were not compared
 }
 
 // Comparer runs one comparison at a time, and caches the last one. The zero value is ready.
@@ -81,7 +82,7 @@ const incomplete = "the comparison of the nodes' files is incomplete: "
 
 func compare(answers []peer.Answer) (r Result) {
 	if len(answers) == 0 {
-		r.skipped = []string{incomplete + "this node is not in a cluster yet"}
+		r.skipped = append(r.skipped, problem.FilesUncompared.New(incomplete+"this node is not in a cluster yet", ""))
 	}
 	slices.SortFunc(answers, func(a, b peer.Answer) int { return cmp.Compare(a.Name, b.Name) })
 	byFile := map[string][]nodeFile{}
@@ -95,12 +96,12 @@ func compare(answers []peer.Answer) (r Result) {
 			r.withoutTokens = append(r.withoutTokens, node)
 		}
 		if err != nil {
-			r.skipped = append(r.skipped, incomplete+node+" "+failure(err))
+			r.skipped = append(r.skipped, problem.FilesUncompared.At(node, incomplete+node+" "+failure(err), ""))
 			continue
 		}
 		for _, file := range []string{Tokens, Users, UserRoles, Roles} {
 			if slices.Contains(d.Unreadable, file) {
-				r.unreadable = append(r.unreadable, fmt.Sprintf("%s%s cannot read %s; its log says why", incomplete, node, file))
+				r.unreadable = append(r.unreadable, problem.FileUnreadable.At(node, incomplete+node+" cannot read "+file, "its log says why"))
 			} else {
 				byFile[file] = append(byFile[file], nodeFile{node, d.Files[file]})
 			}
@@ -164,8 +165,7 @@ const (
 // only counted. Unless account is empty, it reports only that account's tokens.
 func (r Result) Report(account string, maySee func(file string) bool) FileComparison {
 	c := FileComparison{Complete: len(r.skipped)+len(r.unreadable) == 0, NotCompared: r.withoutTokens, Entries: []FileEntry{}}
-	describe := func(entries []FileEntry, sentence func(FileEntry) string, rest string) (count int, sentences []string) {
-		sentences = []string{}
+	describe := func(entries []FileEntry, about func(FileEntry) problem.Problem, rest problem.Problem) (count int, problems []problem.Problem) {
 		for _, e := range entries {
 			if account != "" && (e.File != Tokens || !strings.HasPrefix(e.Name, account+"/")) {
 				continue
@@ -176,22 +176,25 @@ func (r Result) Report(account string, maySee func(file string) bool) FileCompar
 			if account != "" || len(c.Entries) < maxEntries {
 				c.Entries = append(c.Entries, e)
 			}
-			if len(sentences) < maxNamed {
-				sentences = append(sentences, sentence(e))
+			if len(problems) < maxNamed {
+				problems = append(problems, about(e))
 			}
 		}
-		if count > len(sentences) {
-			sentences = append(sentences, fmt.Sprintf(rest, count))
+		if count > len(problems) {
+			rest.Cause += fmt.Sprintf(": %d in all", count)
+			problems = append(problems, rest)
 		}
-		return count, sentences
+		return count, problems
 	}
-	c.Differing, c.Warnings = describe(r.differing, differs, "file entries that differ between nodes: %d in all; with read_security, `jeton status -o json` lists up to 100")
-	c.Partial, c.Notes = describe(r.partial, onlyOn, "file entries that are on some nodes only: %d in all")
-	c.Warnings, c.Notes = append(c.Warnings, r.unreadable...), append(c.Notes, r.skipped...)
+	var warnings, notes []problem.Problem
+	c.Differing, warnings = describe(r.differing, differs, problem.FilesDiffer.New("file entries that differ between nodes", "with read_security, `jeton status -o json` lists up to 100"))
+	c.Partial, notes = describe(r.partial, onlyOn, problem.FilesPartial.New("file entries that are on some nodes only", ""))
+	warnings, notes = append(warnings, r.unreadable...), append(notes, r.skipped...)
+	c.Warnings, c.Notes, c.Problems = problem.Sentences(warnings), problem.Sentences(notes), slices.Concat(warnings, notes)
 	return c
 }
 
-func differs(e FileEntry) string {
+func differs(e FileEntry) problem.Problem {
 	groups := make([]string, len(e.Groups))
 	for i, nodes := range e.Groups {
 		groups[i] = strings.Join(nodes, ", ")
@@ -200,9 +203,9 @@ func differs(e FileEntry) string {
 	if e.File == UserRoles || e.File == Roles {
 		remedy = "copy the right file to the other nodes"
 	}
-	return fmt.Sprintf("%s: the entries for [%s] differ between %s; %s", e.File, e.Name, strings.Join(groups, " | "), remedy)
+	return problem.FilesDiffer.New(fmt.Sprintf("%s: the entries for [%s] differ between %s", e.File, e.Name, strings.Join(groups, " | ")), remedy)
 }
 
-func onlyOn(e FileEntry) string {
-	return fmt.Sprintf("%s: [%s] is only on %s", e.File, e.Name, strings.Join(e.Groups[0], ", "))
+func onlyOn(e FileEntry) problem.Problem {
+	return problem.FilesPartial.New(fmt.Sprintf("%s: [%s] is only on %s", e.File, e.Name, strings.Join(e.Groups[0], ", ")), "")
 }

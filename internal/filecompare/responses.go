@@ -1,5 +1,7 @@
 package filecompare
 
+import "jeton/internal/problem"
+
 // FileComparison says where the nodes' own files differ. It has no hashes and no digests.
 type FileComparison struct {
 	// Complete is false if a node, or one of its files, was not compared.
@@ -17,6 +19,10 @@ type FileComparison struct {
 	Warnings []string `json:"warnings"`
 	// Notes are sentences about partial entries, and about nodes that were not compared.
 	Notes []string `json:"notes"`
+
+	// Package client lacks the following fields.
+
+	Problems []problem.Problem `json:"-"` // the Warnings and the Notes with their codes
 }
 
 // FileEntry is a token, user or role that is not the same in the files of all nodes.

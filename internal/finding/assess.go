@@ -1,57 +1,79 @@
 package finding
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
 
 	"jeton/internal/fleet"
+	"jeton/internal/problem"
 	"jeton/internal/remedy"
-	"jeton/internal/rolemapping"
 	"jeton/security/service"
 	"jeton/security/trust"
 )
 
 // Facts is what one user can see of a cluster. A part stays zero if the user may not see it, or the view does not need it.
+// Its JSON is in the response of GET /_jeton/facts.
 type Facts struct {
-	Now     time.Time
-	Cluster Cluster
-	// FileWarnings and FileNotes come from the comparison of the nodes' files.
-	FileWarnings, FileNotes []string
+	Now    time.Time `json:"-"`
+	Status string    `json:"status"` // the cluster's health
+	Nodes  []Node    `json:"-"`      // the response has the members
+	// Problems are those of the nodes, their files, and the budgets.
+	Problems []problem.Problem `json:"problems,omitempty"`
 
-	Services []Service
-	Calls    service.Summary
-	Guards   service.Guards
-	Fleet    fleet.List
+	Services []Service       `json:"services,omitempty"`
+	Calls    service.Summary `json:"calls,omitzero"`
+	Guards   service.Guards  `json:"guards,omitzero"`
+	Fleet    fleet.List      `json:"fleet,omitzero"`
 
-	Tokens       Tokens
-	Issuers      []trust.IssuerInfo
-	UnusedTrusts int
-	RoleMappings map[string]*rolemapping.Mapping
-	Budgets      Budgets
+	Tokens       Tokens             `json:"tokens,omitzero"`
+	Issuers      []trust.IssuerInfo `json:"issuers,omitempty"`
+	UnusedTrusts int                `json:"unused_trusts,omitempty"`
+	RoleMappings RoleMappings       `json:"role_mappings,omitzero"`
+	// UnenforcedBudget is the size of the budgets if they only warn.
+	UnenforcedBudget int64 `json:"unenforced_budget_in_bytes,omitempty"`
 	// DisabledEarlier has the people who were disabled under a different provider.
-	DisabledEarlier []string
+	DisabledEarlier []string `json:"disabled_at_earlier_provider,omitempty"`
 
 	// Unread says why parts could not be read.
-	Unread map[Part]string
+	Unread map[Part]string `json:"unread,omitempty"`
 	// Forbidden has the parts that the user may not see.
-	Forbidden []Part
+	Forbidden []Part `json:"forbidden,omitempty"`
 }
 
-// Part names some of the facts in a message.
-type Part = string
+// Leaderless reports whether the cluster has no leader. A request for records then waits until it times out.
+func (f *Facts) Leaderless() bool { return f.Status == "red" }
+
+// Has reports whether nothing has kept a part of the records from being read.
+func (f *Facts) Has(part Part) bool {
+	return !f.Leaderless() && f.Unread[part] == "" && !slices.Contains(f.Forbidden, part)
+}
+
+// Part identifies some of the facts.
+type Part string
 
 // The parts.
 const (
 	OfNodes        Part = "nodes"
-	OfFiles        Part = "nodes' files"
-	OfServices     Part = "services and guards"
+	OfFiles        Part = "files"
+	OfServices     Part = "services"
 	OfTokens       Part = "tokens"
-	OfTrusts       Part = "issuers and trusts"
-	OfRoleMappings Part = "role mappings"
+	OfTrusts       Part = "trusts"
+	OfRoleMappings Part = "role_mappings"
 	OfBudgets      Part = "budgets"
-	OfPeople       Part = "disabled people"
+	OfPeople       Part = "people"
 )
+
+// listParts names parts in a message.
+func listParts(parts []Part) string {
+	longer := map[Part]string{OfFiles: "nodes' files", OfServices: "services and guards", OfTrusts: "issuers and trusts", OfRoleMappings: "role mappings", OfPeople: "disabled people"}
+	var names []string
+	for _, part := range parts {
+		names = append(names, cmp.Or(longer[part], string(part)))
+	}
+	return SomeOf(names)
+}
 
 // Failed records that a part could not be read, so that the report does not pass it as healthy.
 func (f *Facts) Failed(part Part, why string) {
@@ -89,16 +111,17 @@ type assessment struct {
 	Style
 	found    List
 	activity map[string]activity // by service
+	silent   map[string]int      // for each node that does not respond, the index of its finding
 }
 
 func (a *assessment) add(f Finding) { a.found = append(a.found, f) }
 
 // Assess judges the facts.
 func Assess(facts Facts, style Style) Report {
-	a := assessment{Facts: facts, Style: style, found: List{}, activity: activities(facts)}
+	a := assessment{Facts: facts, Style: style, found: List{}, activity: activities(facts), silent: map[string]int{}}
+	a.checkProblems()
 	a.checkNodes()
 	a.checkProvider()
-	a.checkFiles()
 	a.checkFleet()
 	a.checkServices()
 	a.checkRefusals()
@@ -113,7 +136,7 @@ func Assess(facts Facts, style Style) Report {
 	slices.SortStableFunc(a.found, func(x, y Finding) int { return x.Severity.Compare(y.Severity) })
 	report := Report{a.found, map[string]Verdict{}, a.judge()}
 	for _, s := range a.Services {
-		report.Services[s.name] = report.Judge(s)
+		report.Services[s.Name] = report.Judge(s)
 	}
 	return report
 }
@@ -124,14 +147,14 @@ func (a *assessment) checkUnread() {
 		byCause[why] = append(byCause[why], part)
 	}
 	for _, why := range slices.Sorted(maps.Keys(byCause)) {
-		a.add(Finding{Severity: Warning, Title: "findings may be missing", Cause: "the " + SomeOf(byCause[why]) + " were not checked: " + why})
+		a.add(Finding{Code: "unread", Severity: Warning, Title: "findings may be missing", Cause: "the " + listParts(byCause[why]) + " were not checked: " + why})
 	}
 	if a.Forbidden != nil {
-		parts := SomeOf(a.Forbidden)
+		parts := listParts(a.Forbidden)
 		if a.Fleet.OwnOnly {
 			parts += ", and the records of other teams"
 		}
-		a.add(Finding{Severity: Notice, Title: "your view is limited", Cause: "these were not checked, because you may not see them: " + parts})
+		a.add(Finding{Code: "view_limited", Severity: Notice, Title: "your view is limited", Cause: "these were not checked, because you may not see them: " + parts})
 	}
 }
 

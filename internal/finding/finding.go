@@ -1,43 +1,38 @@
-// Package finding decides the state of each service, and what needs attention in a cluster. The console and the
-// commands only gather Facts and show the Report, so the same facts give the same verdict. The commands gather the
-// facts through the API, which also works with nodes of an earlier release.
+// Package finding decides the state of each service, and what needs attention in a cluster. Package gather
+// collects the Facts at a node. The console and the commands assess them, each with its own Style, so the same
+// facts give the same verdict.
 package finding
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
+
+	"jeton/internal/problem"
 )
 
 // Severity says how urgent a finding is.
-type Severity string
+type Severity = problem.Severity
 
 // The severities.
-const (
-	Critical Severity = "critical" // something fails or is exposed now, or a countdown to that is running
-	Warning  Severity = "warning"  // it needs a decision soon
-	Notice   Severity = "notice"   // it needs no attention
-)
-
-// Compare orders the most urgent severity first, and the empty severity last.
-func (s Severity) Compare(other Severity) int {
-	rising := []Severity{Notice, Warning, Critical}
-	return cmp.Compare(slices.Index(rising, other), slices.Index(rising, s))
-}
+const Critical, Warning, Notice = problem.Critical, problem.Warning, problem.Notice
 
 // Finding is one thing to look at. Its texts begin in lower case, and have no final period.
 type Finding struct {
+	Code     string   `json:"code"` // programs rely on the codes, which docs/reference/status.md lists
+	Node     string   `json:"node,omitempty"`
 	Severity Severity `json:"severity"`
 	Title    string   `json:"title"`
 	Cause    string   `json:"cause"`
 	Remedy   string   `json:"remedy,omitempty"`
 	Command  string   `json:"command,omitempty"` // completes Remedy
 	// Dismissal says how to end the finding without a repair.
-	Dismissal string   `json:"dismissal,omitempty"`
-	Services  []string `json:"services,omitempty"`
-	Page      string   `json:"-"` // the console's page with the details
+	Dismissal string `json:"dismissal,omitempty"`
+	// Effects are further consequences of the same cause.
+	Effects  []string `json:"effects,omitempty"`
+	Services []string `json:"services,omitempty"`
+	Page     string   `json:"-"` // the console's page with the details
 
 	state State // what Services become, unless the finding is a notice
 }
@@ -53,7 +48,9 @@ func (f Finding) MarshalJSON() ([]byte, error) {
 func (f Finding) Advice() string { return join(": ", f.Remedy, f.Command) }
 
 // Sentence returns the finding as one line, without its title.
-func (f Finding) Sentence() string { return join("; ", f.Cause, f.Advice(), f.Dismissal) }
+func (f Finding) Sentence() string {
+	return join("; ", f.Cause, join("; ", f.Effects...), f.Advice(), f.Dismissal)
+}
 
 // List has findings, the most urgent first.
 type List []Finding
@@ -64,9 +61,9 @@ func (l List) Urgent() List { return l.where(func(f Finding) bool { return f.Sev
 // Of returns the findings of one severity.
 func (l List) Of(s Severity) List { return l.where(func(f Finding) bool { return f.Severity == s }) }
 
-// About returns the findings that concern a service.
+// About returns the findings that concern a service. A node that did not report concerns every service.
 func (l List) About(service string) List {
-	return l.where(func(f Finding) bool { return slices.Contains(f.Services, service) })
+	return l.where(func(f Finding) bool { return f.Code == nodeMissing || slices.Contains(f.Services, service) })
 }
 
 func (l List) where(keep func(Finding) bool) List {
@@ -83,22 +80,6 @@ func (l List) Tally() string {
 		parts = append(parts, count(n, "warning", "warnings"))
 	}
 	return strings.Join(parts, " and ")
-}
-
-// fromSentence returns the finding for a node's message, which has the form "CAUSE; REMEDY".
-func fromSentence(severity Severity, title, sentence string) Finding {
-	cause, remedy, _ := strings.Cut(sentence, "; ")
-	return Finding{Severity: severity, Title: title, Cause: cause, Remedy: remedy}
-}
-
-// selfTitled is like fromSentence, and takes the title from the first clause of the cause.
-func selfTitled(severity Severity, sentence string) Finding {
-	f := fromSentence(severity, "", sentence)
-	f.Title, _, _ = strings.Cut(f.Cause, ": ")
-	if !strings.Contains(f.Title, ", but ") { // a contrast needs both of its halves
-		f.Title, _, _ = strings.Cut(f.Title, ", ")
-	}
-	return f
 }
 
 func join(separator string, parts ...string) string {

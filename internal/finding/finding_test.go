@@ -7,6 +7,7 @@ import (
 
 	"jeton/internal/fleet"
 	"jeton/internal/person"
+	"jeton/internal/problem"
 	"jeton/internal/text/shell"
 	"jeton/security/service"
 )
@@ -23,7 +24,7 @@ func TestNodesWhoseProviderDiffersAreNamed(t *testing.T) {
 		{Name: "unreachable"},
 	}
 	var got []string
-	for _, f := range Assess(Facts{Cluster: Cluster{Nodes: nodes}}, Style{}).Findings {
+	for _, f := range Assess(Facts{Nodes: nodes}, Style{}).Findings {
 		got = append(got, f.Sentence())
 	}
 	want := []string{
@@ -57,7 +58,7 @@ func TestAServiceIsEnforcedOnlyOnEvidence(t *testing.T) {
 		{"its guard was just lost", Facts{Calls: calls(0), Fleet: lost(false)}, unknown},
 		{"the node has left out the finding about its guard", Facts{Calls: calls(0), Fleet: lost(true)}, NoGuard},
 	} {
-		c.facts.Now, c.facts.Services = now, []Service{{name: name}}
+		c.facts.Now, c.facts.Services = now, []Service{{Name: name}}
 		if got := Assess(c.facts, Style{Command: shell.CommandWithFlags}).Services[name].State; got != c.want {
 			t.Errorf("when %s, the service is %s, want %s", c.when, got, c.want)
 		}
@@ -73,11 +74,11 @@ func TestEachProblemHasOneFindingThatNamesIt(t *testing.T) {
 		want  []string
 	}{
 		{"a read replica is unhealthy and late",
-			Facts{Cluster: Cluster{Nodes: []Node{{Name: "far", State: "unwell"}}, Warnings: []string{"far has been late for 12s, recently by up to 1s: it is overloaded"}}},
-			[]string{"critical: far is unhealthy", "warning: far has been late for 12s"}},
+			Facts{Problems: problem.FromHealth("", []string{"far has been late for 12s, recently by up to 1s: it is overloaded"}, map[string]string{"far": "unwell"})},
+			[]string{"critical: far is unhealthy", "warning: far is overloaded or was paused"}},
 		{"there is no leader",
-			Facts{Cluster: Cluster{Status: "red", Reason: "no majority. a is down. the clock of c is ahead; use NTP", Nodes: []Node{{Name: "a", State: "silent"}, {Name: "b", State: "silent"}}}},
-			[]string{"critical: the cluster has no leader", "critical: a does not respond", "critical: b does not respond", "warning: the clock of c is ahead"}},
+			Facts{Problems: problem.FromHealth("this node cannot reach a leader. a is unreachable: it is down. the clock of c is ahead; use NTP", nil, map[string]string{"a": "silent", "b": "silent"})},
+			[]string{"critical: the cluster has no leader", "critical: a does not respond", "critical: b does not respond", "warning: the clock of c is wrong"}},
 		{"a node of an earlier release has counted refusals",
 			Facts{Calls: service.Summary{Services: []service.Traffic{{Service: name, Refused: 1, LastSeen: now.UnixMilli()}}}},
 			[]string{"warning: shop/orders has refused calls"}},

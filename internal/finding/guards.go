@@ -4,14 +4,18 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
+
+	"jeton/internal/fleet"
+	"jeton/internal/problem"
 )
 
 func (a *assessment) checkFleet() {
 	for _, found := range a.Fleet.Findings {
-		// A node of an earlier release sends no title.
-		f := fromSentence(Critical, cmp.Or(found.Title, "guards or proxies need attention"), found.Text)
-		f.Page, f.state = "fleet", Degraded
+		if found.Code == "" { // the node runs an earlier release
+			found.Cause, found.Advice, found.Dismissal = problem.SplitSentence(found.Text, found.Dismisses)
+		}
+		f := Finding{Code: cmp.Or(found.Code, "other"), Severity: Critical, Title: cmp.Or(found.Title, "guards or proxies need attention"),
+			Cause: found.Cause, Remedy: found.Advice, Page: "fleet", state: Degraded}
 		if found.Note {
 			f.Severity = Notice
 		}
@@ -21,8 +25,8 @@ func (a *assessment) checkFleet() {
 		if found.Remedy.Command != "" {
 			f.Command = a.spell(found.Remedy)
 		}
-		if i := strings.LastIndex(f.Remedy, "; "); found.Dismisses && i >= 0 {
-			f.Remedy, f.Command, f.Dismissal = f.Remedy[:i], "", f.Advice()[i+len("; "):]
+		if found.Dismissal != "" {
+			f.Command, f.Dismissal = "", join(": ", found.Dismissal, f.Command)
 		}
 		a.add(f)
 	}
@@ -56,11 +60,11 @@ func (a *assessment) checkLeases() {
 			without.add(g.Service, name)
 		}
 	}
-	a.addGroup(lost, Finding{Severity: Warning, Title: "guards are lost", Cause: "guards that have just lost contact", Remedy: "start or reconnect them"})
-	a.addGroup(suspended, Finding{Severity: Warning, Title: "leases are suspended",
+	a.addGroup(lost, Finding{Code: "guards_lost", Severity: Warning, Title: "guards are lost", Cause: "guards that have just lost contact", Remedy: "start or reconnect them"})
+	a.addGroup(suspended, Finding{Code: "leases_suspended", Severity: Warning, Title: "leases are suspended",
 		Cause:  "guards whose leases are suspended, because a guard of their service or namespace has delayed revocations",
 		Remedy: "the node's log names that guard: check whether it crashed, hangs or is partitioned"})
-	a.addGroup(without, Finding{Severity: Warning, Title: "guards have no lease",
+	a.addGroup(without, Finding{Code: "no_lease", Severity: Warning, Title: "guards have no lease",
 		Cause:  "guards without a lease, which ask a node about every request",
 		Remedy: "check that they run, and read the reason in their logs"})
 }
@@ -72,7 +76,7 @@ func (a *assessment) checkOutages() {
 		_, named := slices.BinarySearch(a.Fleet.Warned, o.Service)
 		if o.Service == "*" {
 			if until := max(o.NodeUntil, o.GuardUntil); until != 0 && !named {
-				a.add(Finding{Severity: Critical, Title: "the previous cluster may still admit callers",
+				a.add(Finding{Code: "outage_at_cluster", Severity: Critical, Title: "the previous cluster may still admit callers",
 					Cause: fmt.Sprintf("revocations warn for another %s, because after a recovery or a restore into a new cluster, "+
 						"guards and nodes of the previous cluster may still admit callers", a.until(until)),
 					Remedy: "if you have stopped or reconnected all of them, you can ignore that warning"})
@@ -89,13 +93,27 @@ func (a *assessment) checkOutages() {
 			atGuards.add(o.Service, fmt.Sprintf("%s (%s left)", o.Service, a.until(o.GuardUntil)))
 		}
 	}
-	a.addGroup(atNodes, Finding{Severity: Critical, Title: "a lost node may admit revoked callers",
-		Cause:  "services that may run on their outage time at a node that is down or partitioned",
-		Remedy: "start that node, repair its network, or remove it and declare it dead"})
-	a.addGroup(atGuards, Finding{Severity: Critical, Title: "a lost guard may admit revoked callers",
+	a.addOutageAtNodes(atNodes)
+	a.addGroup(atGuards, Finding{Code: "outage_at_guard", Severity: Critical, Title: "a lost guard may admit revoked callers",
 		Cause:  "services that may run on their outage time at a guard that has crashed or is partitioned",
 		Remedy: "reconnect that guard; otherwise, revocations warn about these services for the time that is left"})
-	a.addGroup(withoutEffect, Finding{Severity: Warning, Title: "outage times have no effect",
+	a.addGroup(withoutEffect, Finding{Code: "outage_no_effect", Severity: Warning, Title: "outage times have no effect",
 		Cause:  "services whose outage time has no effect, because auth.consistency is quorum",
 		Remedy: "remove their outage times, or change that setting"})
+}
+
+// addOutageAtNodes reports the outage as an effect if it can only stem from the one node that does not respond.
+func (a *assessment) addOutageAtNodes(g group) {
+	removed := slices.ContainsFunc(a.Fleet.Instances, func(i fleet.Instance) bool { return i.Kind == fleet.Node })
+	if len(a.silent) != 1 || removed || g.services == nil {
+		a.addGroup(g, Finding{Code: "outage_at_node", Severity: Critical, Title: "a lost node may admit revoked callers",
+			Cause:  "services that may run on their outage time at a node that is down or partitioned",
+			Remedy: "start that node, repair its network, or remove it and declare it dead"})
+		return
+	}
+	for _, i := range a.silent {
+		f := &a.found[i]
+		f.Severity, f.Services, f.state = Critical, g.services, Degraded
+		f.Effects = append(f.Effects, "until it is back, or removed and declared dead, it may admit revoked callers to services that run on their outage time: "+SomeOf(g.phrases))
+	}
 }

@@ -7,91 +7,90 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/integrity"
 	"jeton/internal/person"
+	"jeton/internal/problem"
 )
-
-// Cluster has the cluster's health, and its members.
-type Cluster struct {
-	Status, Reason string
-	Nodes          []Node
-	Warnings       []string
-}
-
-// Leaderless reports whether the cluster has no leader. A request for records then waits until it times out.
-func (c Cluster) Leaderless() bool { return c.Status == "red" }
 
 // Node has the fields of an admin.Node that findings depend on.
 type Node struct {
-	Name, State        string
+	Name               string
 	Answers            bool
 	CertificateExpires int64
 	AuditEnabled       *bool
 	Provider           *person.ProviderStatus
 }
 
-func (a *assessment) checkNodes() {
-	sentences := append(strings.Split(a.Cluster.Reason, ". "), a.Cluster.Warnings...)
-	if a.Cluster.Leaderless() {
-		a.add(Finding{Severity: Critical, Title: "the cluster has no leader", Cause: sentences[0],
-			Remedy: "start or reconnect the missing voters; until then, the tokens are not shown, nor trusts, services and budgets"})
-		sentences = sentences[1:]
-	}
-	for _, n := range a.Cluster.Nodes {
-		sentences = a.checkState(n, sentences)
-	}
-	for _, sentence := range sentences {
-		if sentence != "" {
-			a.add(selfTitled(Warning, sentence))
+// nodeMissing is the code for a node that did not report, in a view that does not know why.
+const nodeMissing = "node_missing"
+
+// checkProblems gives a node that does not respond one finding, which also says what the report lacks without that node.
+func (a *assessment) checkProblems() {
+	lacking := map[string][]string{}
+	for _, p := range a.Problems {
+		if _, silent := a.silent[p.Node]; silent && p.Is(problem.FilesUncompared) {
+			lacking[p.Node] = []string{"files"}
+			continue
 		}
+		if p.Silences() {
+			a.silent[p.Node] = len(a.found)
+		}
+		a.add(a.fromProblem(p))
 	}
+	for _, node := range a.Guards.MissingNodes {
+		lacking[node] = append(lacking[node], "guards")
+	}
+	for _, node := range a.Calls.MissingNodes {
+		lacking[node] = append(lacking[node], "latest calls")
+	}
+	for _, node := range slices.Sorted(maps.Keys(lacking)) {
+		parts := strings.Join(slices.Compact(lacking[node]), " and ")
+		if i, explained := a.silent[node]; explained {
+			a.found[i].Effects = []string{"this report is incomplete, because its " + parts + " are missing"}
+			continue
+		}
+		a.silent[node] = len(a.found)
+		a.add(Finding{Code: nodeMissing, Node: node, Severity: Warning, Title: node + " did not report", Remedy: "start or reconnect that node",
+			Cause: "this report is incomplete, because the " + parts + " at " + node + " are missing"})
+	}
+}
+
+// fromProblem adds the advice that depends on the view, or on the rest of the cluster.
+func (a *assessment) fromProblem(p problem.Problem) Finding {
+	f := Finding{Code: p.Code, Node: p.Node, Severity: p.Severity, Title: p.Title, Cause: p.Cause, Remedy: p.Remedy}
+	switch {
+	case p.Is(problem.NoLeader):
+		f.Remedy = "start or reconnect the missing voters; until then, the tokens are not shown, nor trusts, services and budgets"
+	case p.Is(problem.Unhealthy):
+		f.Remedy = cmp.Or(f.Remedy, "check its disk and its link to the leader")
+	case p.Is(problem.Unreachable, problem.Unrepaired) && !a.Leaderless(): // a removal would only hide a rollback
+		f.Dismissal = "if it will not come back, remove it with: " + a.Command("jeton node remove", "", p.Node)
+	}
+	return f
+}
+
+func (a *assessment) checkNodes() {
 	var unaudited []string
-	for _, n := range a.Cluster.Nodes {
+	for _, n := range a.Nodes {
 		if n.CertificateExpires != 0 && a.until(n.CertificateExpires) < Soon {
-			a.add(Finding{Severity: Critical, Title: n.Name + " has not renewed its certificate",
+			a.add(Finding{Code: "certificate_expiring", Node: n.Name, Severity: Critical, Title: n.Name + " has not renewed its certificate",
 				Cause: "the certificate of " + n.Name + " expires " + a.Minute(n.CertificateExpires), Remedy: "read in its log why the renewal fails"})
 		}
 		if n.AuditEnabled != nil && !*n.AuditEnabled {
 			unaudited = append(unaudited, n.Name)
 		}
 	}
-	if len(a.Cluster.Nodes) == 1 {
-		a.add(Finding{Severity: Notice, Title: "no redundancy", Cause: "the cluster has one node only, and stops with it",
+	if len(a.Nodes) == 1 {
+		a.add(Finding{Code: "single_node", Severity: Notice, Title: "no redundancy", Cause: "the cluster has one node only, and stops with it",
 			Remedy: "add two nodes, which join with a token from", Command: a.Command("jeton node join-token", "")})
 	}
 	if unaudited != nil {
-		a.add(Finding{Severity: Notice, Title: "no audit log", Cause: "the audit log is off on " + SomeOf(unaudited), Remedy: "turn it on with xpack.security.audit.enabled=true"})
+		a.add(Finding{Code: "audit_off", Severity: Notice, Title: "no audit log", Cause: "the audit log is off on " + SomeOf(unaudited), Remedy: "turn it on with xpack.security.audit.enabled=true"})
 	}
-}
-
-// checkState reports a node that does not work. It returns the sentences of the cluster's health that it has not used.
-func (a *assessment) checkState(n Node, sentences []string) []string {
-	problem, broken := map[string]string{"silent": "does not respond", "uncallable": "accepts no connections", "unwell": "is unhealthy"}[n.State]
-	if !broken {
-		return sentences
-	}
-	title, beginning := n.Name+" "+problem, n.Name+" "
-	if n.State == "unwell" { // such a node still sends warnings about other things
-		beginning += "is unwell"
-	}
-	f := fromSentence(Critical, title, title)
-	if i := slices.IndexFunc(sentences, func(s string) bool { return strings.HasPrefix(s, beginning) }); i >= 0 {
-		f = fromSentence(Critical, title, sentences[i])
-		sentences = slices.Delete(sentences, i, i+1)
-	}
-	f.Remedy = cmp.Or(f.Remedy, "read the reason in its log")
-	if strings.Contains(f.Cause, integrity.ErrRollback.Error()) { // a removal would only hide the warning
-		f.Title = n.Name + " reports a rollback"
-	} else if n.State == "silent" && !a.Cluster.Leaderless() {
-		f.Dismissal = "if it will not come back, remove it with: " + a.Command("jeton node remove", "", n.Name)
-	}
-	a.add(f)
-	return sentences
 }
 
 // withProvider returns the first node that has an identity provider.
-func (c Cluster) withProvider() (Node, bool) {
-	for _, n := range c.Nodes {
+func (f *Facts) withProvider() (Node, bool) {
+	for _, n := range f.Nodes {
 		if n.Provider != nil {
 			return n, true
 		}
@@ -101,19 +100,19 @@ func (c Cluster) withProvider() (Node, bool) {
 
 // checkProvider says what keeps people from signing in through the provider at every node.
 func (a *assessment) checkProvider() {
-	model, exists := a.Cluster.withProvider()
+	model, exists := a.withProvider()
 	if !exists {
 		return
 	}
 	if model.Provider.RedirectURI == "" {
-		a.add(Finding{Severity: Warning, Title: "SSO is not set up",
+		a.add(Finding{Code: "sso_not_set_up", Severity: Warning, Title: "SSO is not set up",
 			Cause:  "people cannot sign in through the provider until oauth.issuer is the address at which browsers reach Jeton",
 			Remedy: "set it with", Command: a.Command("jeton settings set", "", "oauth.issuer=https://jeton.example")})
 	}
 	differs := func(cause string) {
-		a.add(Finding{Severity: Warning, Title: "the nodes' SSO settings differ", Cause: cause, Remedy: "give all nodes the same settings"})
+		a.add(Finding{Code: "sso_settings_differ", Severity: Warning, Title: "the nodes' SSO settings differ", Cause: cause, Remedy: "give all nodes the same settings"})
 	}
-	for _, n := range a.Cluster.Nodes {
+	for _, n := range a.Nodes {
 		if n.Provider == nil {
 			if n.Answers {
 				differs(fmt.Sprintf("%s has no identity provider, but %s has one", n.Name, model.Name))
@@ -127,16 +126,8 @@ func (a *assessment) checkProvider() {
 			differs(fmt.Sprintf("the provider's settings differ between %s and %s, in %s", model.Name, n.Name, strings.Join(differing, ", ")))
 		}
 		if n.Provider.Problem != "" {
-			a.add(fromSentence(Critical, "SSO fails at "+n.Name, "people cannot sign in through the provider at "+n.Name+": "+n.Provider.Problem))
+			a.add(Finding{Code: "sso_fails", Node: n.Name, Severity: Critical, Title: "SSO fails at " + n.Name,
+				Cause: "people cannot sign in through the provider at " + n.Name + ": " + n.Provider.Problem})
 		}
-	}
-}
-
-func (a *assessment) checkFiles() {
-	for _, warning := range a.FileWarnings {
-		a.add(fromSentence(Warning, "the nodes' files need attention", warning))
-	}
-	for _, note := range a.FileNotes {
-		a.add(selfTitled(Notice, note))
 	}
 }

@@ -3,17 +3,16 @@ package finding
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"slices"
 
 	"jeton/internal/person"
+	"jeton/internal/rolemapping"
 	"jeton/internal/text/bytesize"
 	"jeton/security/trust"
 )
 
 func (a *assessment) checkTrusts() {
 	for _, i := range a.Issuers {
-		f := Finding{Title: "issuer " + i.Name + " lacks current keys", Page: "issuer?issuer=" + i.Name,
+		f := Finding{Code: "issuer_keys", Title: "issuer " + i.Name + " lacks current keys", Page: "issuer?issuer=" + i.Name,
 			Remedy: "make its keys reachable from the leader; see", Command: a.Command("jeton issuer show", "", i.Name)}
 		switch i.Keys.State {
 		case trust.Failing:
@@ -26,60 +25,58 @@ func (a *assessment) checkTrusts() {
 		a.add(f)
 	}
 	if a.UnusedTrusts > 0 {
-		a.add(Finding{Severity: Warning, Title: "trusts are unused", Page: "trusts?show=unused-90",
+		a.add(Finding{Code: "trusts_unused", Severity: Warning, Title: "trusts are unused", Page: "trusts?show=unused-90",
 			Cause:  fmt.Sprintf("trusts that were not used for %s: %d", UnusedText, a.UnusedTrusts),
 			Remedy: "delete those that nothing needs; list them with", Command: a.Command("jeton trust list", "--unused "+UnusedText)})
 	}
 }
 
-func (a *assessment) checkRoleMappings() {
+// RoleMappings names the role mappings that match everybody, and the other mappings that have warnings.
+type RoleMappings struct {
+	Open         []string `json:"open,omitempty"`
+	Doubtful     []string `json:"doubtful,omitempty"`
+	FirstWarning string   `json:"first_warning,omitempty"`
+}
+
+// AddRoleMapping judges a mapping by the provider of the Nodes.
+func (f *Facts) AddRoleMapping(name string, m *rolemapping.Mapping) {
 	var provider person.Provider
-	if n, exists := a.Cluster.withProvider(); exists {
+	if n, exists := f.withProvider(); exists {
 		s := n.Provider.Settings
 		provider = person.Provider{Name: s["name"], Issuer: s["op.issuer"], GroupClaim: s["claims.groups"], TrustEmail: s["claims.trust_email"] == "true"}
 	}
-	var open, doubtful []string
-	var first string
-	for _, name := range slices.Sorted(maps.Keys(a.RoleMappings)) {
-		if m := a.RoleMappings[name]; m.MatchesEverybody() {
-			open = append(open, name)
-		} else if warnings := m.WarningsAt(provider); warnings != nil {
-			doubtful, first = append(doubtful, name), cmp.Or(first, warnings[0])
-		}
+	if found := &f.RoleMappings; m.MatchesEverybody() {
+		found.Open = append(found.Open, name)
+	} else if warnings := m.WarningsAt(provider); warnings != nil {
+		found.Doubtful, found.FirstWarning = append(found.Doubtful, name), cmp.Or(found.FirstWarning, warnings[0])
 	}
+}
+
+func (a *assessment) checkRoleMappings() {
+	open, doubtful, first := a.RoleMappings.Open, a.RoleMappings.Doubtful, a.RoleMappings.FirstWarning
 	if open != nil {
-		a.add(Finding{Severity: Critical, Title: count(len(open), "role mapping matches", "role mappings match") + " everybody", Page: "role-mappings",
+		a.add(Finding{Code: "mapping_open", Severity: Critical, Title: count(len(open), "role mapping matches", "role mappings match") + " everybody", Page: "role-mappings",
 			Cause:  "role mappings that match everybody who can sign in at the provider: " + SomeOf(open),
 			Remedy: "require a group, a name or a claim in their rules"})
 	}
-	if doubtful != nil {
-		a.add(Finding{Severity: Warning, Title: count(len(doubtful), "role mapping has a warning", "role mappings have warnings"), Page: "role-mappings",
+	if len(doubtful) > 0 {
+		a.add(Finding{Code: "mapping_doubtful", Severity: Warning, Title: count(len(doubtful), "role mapping has a warning", "role mappings have warnings"), Page: "role-mappings",
 			Cause:  "role mappings with warnings: " + SomeOf(doubtful) + "; in " + doubtful[0] + ", " + first,
 			Remedy: "correct their rules"})
 	}
 }
 
-// Budgets has the warnings of the namespaces. Bytes is the size of each budget.
-type Budgets struct {
-	Warnings []string
-	Bytes    int64
-	OnlyWarn bool
-}
-
 func (a *assessment) checkBudgets() {
-	for _, warning := range a.Budgets.Warnings {
-		a.add(fromSentence(Warning, "a namespace is running out of room", warning))
-	}
-	if a.Budgets.OnlyWarn {
-		a.add(Finding{Severity: Warning, Title: "budgets are not enforced",
+	if a.UnenforcedBudget > 0 {
+		a.add(Finding{Code: "budgets_unenforced", Severity: Warning, Title: "budgets are not enforced",
 			Cause:  "budgets only warn in this upgraded cluster, so one team can exhaust the memory of all nodes",
-			Remedy: "once all nodes are upgraded, enforce them with", Command: a.Command("jeton settings set", "", "namespace.budget="+bytesize.Text(a.Budgets.Bytes))})
+			Remedy: "once all nodes are upgraded, enforce them with", Command: a.Command("jeton settings set", "", "namespace.budget="+bytesize.Text(a.UnenforcedBudget))})
 	}
 }
 
 func (a *assessment) checkPeople() {
 	if a.DisabledEarlier != nil {
-		a.add(Finding{Severity: Warning, Title: "disabled people may sign in again", Page: "people",
+		a.add(Finding{Code: "disabled_may_sign_in", Severity: Warning, Title: "disabled people may sign in again", Page: "people",
 			Cause: "people who were disabled under a different op.issuer or rp.client_id can sign in again if their name and identifiers have changed: " +
 				SomeOf(a.DisabledEarlier),
 			Remedy: "make sure that the provider refuses them, then clear this warning with", Command: a.Command("jeton user enable", "", "USERNAME")})

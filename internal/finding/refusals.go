@@ -31,10 +31,6 @@ func (a *assessment) checkRefusals() {
 	for _, r := range slices.SortedStableFunc(slices.Values(a.Calls.Refusals), latestFirst) {
 		a.add(a.aboutRefusal(r))
 	}
-	if a.Calls.MissingNodes != nil {
-		a.add(Finding{Severity: Warning, Title: "the latest calls are not all known", Remedy: "start or reconnect those nodes",
-			Cause: "services may have refused further accounts, because the latest calls are missing from " + SomeOf(a.Calls.MissingNodes)})
-	}
 	if a.Calls.Refusals != nil {
 		return
 	}
@@ -44,7 +40,7 @@ func (a *assessment) checkRefusals() {
 			if a.isRecent(t.LastSeen) {
 				severity = Warning
 			}
-			a.add(Finding{Severity: severity, state: unknown, Services: []string{t.Service}, Title: t.Service + " has refused calls",
+			a.add(Finding{Code: "calls_refused", Severity: severity, state: unknown, Services: []string{t.Service}, Title: t.Service + " has refused calls",
 				Cause:  "service " + t.Service + " has refused calls this week, and this node's release does not sum them up",
 				Remedy: "see", Command: a.Command("jeton service callers", "", t.Service)})
 		}
@@ -79,7 +75,7 @@ func (a *assessment) aboutRefusal(r reason.Refusal) Finding {
 		calls = append(calls, call)
 	}
 	details := join("; ", rate, "the last was "+max(0, -a.until(r.LastSeen)).String()+" ago", strings.Join(calls, ", "))
-	return Finding{Severity: severity, state: Refusing, Services: []string{r.Service}, Page: servicePage(r.Service) + "&show=refused#callers",
+	return Finding{Code: "calls_refused", Severity: severity, state: Refusing, Services: []string{r.Service}, Page: servicePage(r.Service) + "&show=refused#callers",
 		Title:  fmt.Sprintf("%s %s calls: %s", r.Service, verb, r.Reason),
 		Cause:  fmt.Sprintf("service %s %s calls of %s, because %s (%s)", r.Service, verb, callers, reason.Phrase(r.Reason), details),
 		Remedy: join("; ", refusalRemedies[r.Reason], "see"), Command: a.Command("jeton service callers", "", r.Service)}

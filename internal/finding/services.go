@@ -51,13 +51,18 @@ type Verdict struct {
 
 // Service is what findings need of a service's settings, which can be large.
 type Service struct {
-	name             string
-	observed, public bool
+	Name     string `json:"name"`
+	Observed bool   `json:"observed,omitempty"`
+	Public   bool   `json:"public,omitempty"`
+
+	// The console also lists these.
+	Description, Outage string `json:"-"`
+	Rules               int    `json:"-"`
 }
 
 // ServiceOf returns the facts in a service's settings.
 func ServiceOf(name string, settings service.Service) Service {
-	return Service{name, settings.Mode == service.Observe, servicelint.OpenPath(settings) != ""}
+	return Service{name, settings.Mode == service.Observe, servicelint.OpenPath(settings) != "", settings.Description, settings.Outage, len(settings.Allow)}
 }
 
 // activity is what the calls, the guards and the fleet say about one service.
@@ -102,10 +107,10 @@ func activities(facts Facts) map[string]activity {
 
 // baseVerdict returns the verdict that holds unless a finding is more urgent.
 func (a *assessment) baseVerdict(s Service) Verdict {
-	switch seen := a.activity[s.name]; {
-	case s.observed:
+	switch seen := a.activity[s.Name]; {
+	case s.Observed:
 		return Verdict{Observed, Warning}
-	case s.public:
+	case s.Public:
 		return Verdict{Public, Warning}
 	case a.Unread[OfServices] != "", seen.broken != "":
 	case seen.guarded:
@@ -131,13 +136,13 @@ func (a *assessment) judge() func(Service) Verdict {
 		}
 	}
 	return func(s Service) Verdict {
-		if broken := a.activity[s.name].broken; broken != "" {
+		if broken := a.activity[s.Name].broken; broken != "" {
 			return Verdict{broken, Critical}
 		}
-		if base := a.baseVerdict(s); base.Severity.Compare(worst[s.name].Severity) <= 0 {
+		if base := a.baseVerdict(s); base.Severity.Compare(worst[s.Name].Severity) <= 0 {
 			return base
 		}
-		return worst[s.name]
+		return worst[s.Name]
 	}
 }
 
@@ -147,12 +152,12 @@ func (a *assessment) checkServices() {
 	var unnamed group
 	for _, s := range a.Services {
 		state := a.baseVerdict(s).State
-		names[state] = append(names[state], s.name)
-		if a.activity[s.name].broken != "" && !slices.ContainsFunc(a.Fleet.Findings, func(f fleet.Finding) bool { return f.Service == s.name && !f.Note }) {
-			unnamed.add(s.name, s.name)
+		names[state] = append(names[state], s.Name)
+		if a.activity[s.Name].broken != "" && !slices.ContainsFunc(a.Fleet.Findings, func(f fleet.Finding) bool { return f.Service == s.Name && !f.Note }) {
+			unnamed.add(s.Name, s.Name)
 		}
 	}
-	a.addGroup(unnamed, Finding{Severity: Critical, Title: "guards are lost or fail", Cause: "services with a guard that is lost or has a problem",
+	a.addGroup(unnamed, Finding{Code: "guards_failing", Severity: Critical, Title: "guards are lost or fail", Cause: "services with a guard that is lost or has a problem",
 		Remedy: "find those guards in 'jeton fleet list', and start them or read their logs"})
 	a.reportUnprotected(names)
 }
@@ -163,19 +168,19 @@ func (a *assessment) reportUnprotected(names map[State][]string) {
 		if len(all) == 1 {
 			operand = all[0]
 		}
-		a.add(Finding{Severity: Warning, state: Observed, Services: all, Page: "services?show=observed",
+		a.add(Finding{Code: "service_observed", Severity: Warning, state: Observed, Services: all, Page: "services?show=observed",
 			Title:  subject(all, "is", "are") + " only observed",
 			Cause:  "services that are only observed, and so not protected: " + SomeOf(all),
 			Remedy: "once the rules admit the callers, enforce them with", Command: a.Command("jeton service update", "--mode enforce", operand)})
 	}
 	if all := names[Public]; all != nil {
-		a.add(Finding{Severity: Warning, state: Public, Services: all, Page: "services?show=observed",
+		a.add(Finding{Code: "service_public", Severity: Warning, state: Public, Services: all, Page: "services?show=observed",
 			Title:  subject(all, "has", "have") + " only public paths",
 			Cause:  "services whose paths are all public, and so not protected: " + SomeOf(all),
 			Remedy: "list only the paths that need no credential, with 'jeton service update --public'"})
 	}
 	if all := names[Unasked]; all != nil {
-		a.add(Finding{Severity: Warning, state: Unasked, Services: all, Page: "services?show=unasked",
+		a.add(Finding{Code: "service_unasked", Severity: Warning, state: Unasked, Services: all, Page: "services?show=unasked",
 			Title:  subject(all, "has", "have") + " seen no request",
 			Cause:  "services with no guard and no known call, so that perhaps nothing enforces their rules: " + SomeOf(all),
 			Remedy: "start 'jeton guard' in front of each service, or send a request through its gateway"})

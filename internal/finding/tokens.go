@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"jeton/fsm"
 	"jeton/internal/remedy"
 )
 
@@ -16,20 +17,47 @@ const (
 	SampleSize = 10
 )
 
-// Tokens has the service tokens that need attention. It leaves out the same tokens as security.TokenSearch.Actionable.
+// Tokens has the service tokens that need attention.
 type Tokens struct {
-	ExpiredInUse, TwoHolders, PreviousInUse Sample
-	ExpiringSoon, Unused, Imported          int
+	Total         int    `json:"total"` // also counts the tokens that need none
+	ExpiredInUse  Sample `json:"expired_in_use,omitzero"`
+	TwoHolders    Sample `json:"two_holders,omitzero"`
+	PreviousInUse Sample `json:"previous_secret_in_use,omitzero"`
+	ExpiringSoon  int    `json:"expiring_soon"`
+	Unused        int    `json:"unused"`
+	Imported      int    `json:"imported"`
+}
+
+// Add counts a token under each of its troubles.
+func (all *Tokens) Add(t Token, now time.Time) {
+	all.Total++
+	if t.ExpiredInUse {
+		all.ExpiredInUse.add(t)
+	}
+	if t.SecondHolder.At != 0 && !t.expired(now) {
+		all.TwoHolders.add(t)
+	}
+	if t.PreviousInUse && t.SecondHolder.At == 0 { // a second holder may be an attacker, who must not get the new secret
+		all.PreviousInUse.add(t)
+	}
+	if t.ExpiresWithin(Soon, now) {
+		all.ExpiringSoon++
+	}
+	if !t.expired(now) && now.Sub(t.lastTouched()) >= UnusedFor {
+		all.Unused++
+	}
+	if t.Imported && t.PreviousUntil == 0 { // a second rotation would revoke the key at once
+		all.Imported++
+	}
 }
 
 // Sample has the first tokens with some trouble, and counts all of them.
 type Sample struct {
-	First []Token
-	Total int
+	First []Token `json:"first"`
+	Total int     `json:"total"`
 }
 
-// Add counts a token.
-func (s *Sample) Add(t Token) {
+func (s *Sample) add(t Token) {
 	if s.Total++; s.Total <= SampleSize {
 		s.First = append(s.First, t)
 	}
@@ -37,16 +65,38 @@ func (s *Sample) Add(t Token) {
 
 // Token is a service token. Its times are Unix milliseconds.
 type Token struct {
-	Account, Name                            string
-	Expires, PreviousLastUsed, PreviousUntil int64
-	Renewable, Enrolled, AwaitsEnrollment    bool
-	SecondHolder                             SecondHolder
+	Account          string       `json:"service_account"`
+	Name             string       `json:"name"`
+	Expires          int64        `json:"expiration,omitempty"`
+	PreviousLastUsed int64        `json:"previous_secret_last_used,omitempty"`
+	PreviousUntil    int64        `json:"previous_secret_valid_until,omitempty"`
+	Renewable        bool         `json:"renewable,omitempty"`
+	Enrolled         bool         `json:"enrolled,omitempty"`
+	AwaitsEnrollment bool         `json:"awaits_enrollment,omitempty"`
+	SecondHolder     SecondHolder `json:"second_holder,omitzero"`
+
+	// Only Tokens.Add needs these.
+	Created, LastUsed                                     int64 `json:"-"`
+	ExpiredInUse, PreviousInUse, Imported, RenewalOverdue bool  `json:"-"`
 }
 
 // SecondHolder describes a renewal that was refused, because somebody else had renewed the token.
-type SecondHolder struct {
-	At                       int64
-	RenewedFrom, RefusedFrom string
+type SecondHolder = fsm.SecondHolder
+
+func (t Token) expired(now time.Time) bool { return t.Expires != 0 && t.Expires <= now.UnixMilli() }
+
+// ExpiresWithin is false for a renewable token unless its renewal is overdue.
+func (t Token) ExpiresWithin(d time.Duration, now time.Time) bool {
+	return (!t.Renewable || t.RenewalOverdue) && !t.expired(now) && t.Expires != 0 && time.UnixMilli(t.Expires).Sub(now) < d
+}
+
+// lastTouched is the end of the hour in which the token was last used, or else its creation.
+// The API's unused_for counts from the same time.
+func (t Token) lastTouched() time.Time {
+	if t.LastUsed == 0 {
+		return time.UnixMilli(t.Created)
+	}
+	return time.UnixMilli(t.LastUsed).Add(time.Hour)
 }
 
 func (t Token) String() string { return t.Account + "/" + t.Name }
@@ -63,19 +113,19 @@ func (a *assessment) checkTokens() {
 	}
 	const onlyOnce = "only once, because a second rotation ends the grace period of the first; list them with"
 	for _, kind := range []struct {
-		n                                 int
-		severity                          Severity
-		title, cause, remedy, flags, show string
+		n                                       int
+		severity                                Severity
+		code, title, cause, remedy, flags, show string
 	}{
-		{a.Tokens.ExpiredInUse.Total - SampleSize, Critical, "more tokens have expired", "more expired tokens that are still being sent", "they are marked in", "", "expired"},
-		{a.Tokens.TwoHolders.Total - SampleSize, Critical, "more tokens were copied or stolen", "more tokens that have two holders", "they have second_holder in", "-o json", "holders"},
-		{a.Tokens.PreviousInUse.Total - SampleSize, Warning, "more rotations are unfinished", "more previous secrets that are still in use", "they are marked in", "", "previous"},
-		{a.Tokens.ExpiringSoon, Warning, "tokens expire soon", "tokens that expire within 7 days", "rotate those that are still needed with --expires, but " + onlyOnce, "--expiring 7d", "expiring-7"},
-		{a.Tokens.Unused, Warning, "tokens are unused", "tokens that were not used for " + UnusedText, "revoke those that nothing needs; list them with", "--unused " + UnusedText, "unused-90"},
-		{a.Tokens.Imported, Notice, "imported keys remain", "imported keys that were not rotated yet", "rotate each token " + onlyOnce, "--imported", "imported"},
+		{a.Tokens.ExpiredInUse.Total - SampleSize, Critical, "token_expired", "more tokens have expired", "more expired tokens that are still being sent", "they are marked in", "", "expired"},
+		{a.Tokens.TwoHolders.Total - SampleSize, Critical, "token_copied", "more tokens were copied or stolen", "more tokens that have two holders", "they have second_holder in", "-o json", "holders"},
+		{a.Tokens.PreviousInUse.Total - SampleSize, Warning, "rotation_unfinished", "more rotations are unfinished", "more previous secrets that are still in use", "they are marked in", "", "previous"},
+		{a.Tokens.ExpiringSoon, Warning, "tokens_expiring", "tokens expire soon", "tokens that expire within 7 days", "rotate those that are still needed with --expires, but " + onlyOnce, "--expiring 7d", "expiring-7"},
+		{a.Tokens.Unused, Warning, "tokens_unused", "tokens are unused", "tokens that were not used for " + UnusedText, "revoke those that nothing needs; list them with", "--unused " + UnusedText, "unused-90"},
+		{a.Tokens.Imported, Notice, "imported_keys", "imported keys remain", "imported keys that were not rotated yet", "rotate each token " + onlyOnce, "--imported", "imported"},
 	} {
 		if kind.n > 0 {
-			a.add(Finding{Severity: kind.severity, Title: kind.title, Cause: fmt.Sprint(kind.cause, ": ", kind.n),
+			a.add(Finding{Code: kind.code, Severity: kind.severity, Title: kind.title, Cause: fmt.Sprint(kind.cause, ": ", kind.n),
 				Remedy: kind.remedy, Command: a.Command("jeton token list", kind.flags), Page: "tokens?show=" + kind.show})
 		}
 	}
@@ -90,7 +140,7 @@ func (a *assessment) aboutExpired(t Token) Finding {
 	if t.Renewable { // its holder may have given up
 		use, advice = "while it was in use, because nothing renewed it", "revoke it if nothing needs it, or "+advice
 	}
-	return Finding{Severity: Critical, Title: t.String() + " has expired", Page: "tokens?show=expired",
+	return Finding{Code: "token_expired", Severity: Critical, Title: t.String() + " has expired", Page: "tokens?show=expired",
 		Cause: fmt.Sprintf("the token %s expired %s %s", t, a.Minute(t.Expires), use), Remedy: advice, Command: a.spell(repair)}
 }
 
@@ -100,7 +150,7 @@ func (a *assessment) aboutTwoHolders(t Token) Finding {
 		first, second, flags = "enrolled or renewed", "machine at", "--enroll --grace 0"
 	}
 	h := t.SecondHolder
-	return Finding{Severity: Critical, Title: t.String() + " was copied or stolen", Page: "tokens?show=holders",
+	return Finding{Code: "token_copied", Severity: Critical, Title: t.String() + " was copied or stolen", Page: "tokens?show=holders",
 		Cause:  fmt.Sprintf("the token %s has two holders: it was %s from %s, and a second %s %s was refused %s", t, first, h.RenewedFrom, second, h.RefusedFrom, a.Minute(h.At)),
 		Remedy: "rotate it with " + flags + ", and give each machine its own token"}
 }
@@ -112,6 +162,6 @@ func (a *assessment) aboutPrevious(t Token) Finding {
 	} else if t.Enrolled {
 		advice = "check that its callers use the enrolled directory, and enroll any other machine with its own token"
 	}
-	return Finding{Severity: Warning, Title: "the rotation of " + t.String() + " is unfinished", Page: "tokens?show=previous", Remedy: advice,
+	return Finding{Code: "rotation_unfinished", Severity: Warning, Title: "the rotation of " + t.String() + " is unfinished", Page: "tokens?show=previous", Remedy: advice,
 		Cause: fmt.Sprintf("the previous secret of %s is still in use (last used %s) and expires %s", t, a.Hour(t.PreviousLastUsed), a.Minute(t.PreviousUntil))}
 }

@@ -55,19 +55,24 @@ func findings(list List, now time.Time) []Finding {
 			}
 			all = append(all, f)
 		case count[namespace] == maxOfNamespace+1:
-			all = append(all, Finding{Text: "further guards or proxies of " + namespace + " need attention; see", Remedy: command(listCommand, namespace+"/*")})
+			all = append(all, Finding{Code: "fleet_more", Cause: "further guards or proxies of " + namespace + " need attention", Advice: "see", Remedy: command(listCommand, namespace+"/*")})
 		}
 	}
 	all = append(all, lacking("the cluster's CA, and cannot connect again", "an enrolled machine needs a string from `jeton token rotate --enroll`", outdated)...)
-	return append(all, lacking("the next CA, and will fail after the switch", "an enrolled machine fetches that CA within five minutes, or logs why it cannot", behind)...)
+	all = append(all, lacking("the next CA, and will fail after the switch", "an enrolled machine fetches that CA within five minutes, or logs why it cannot", behind)...)
+	for i, f := range all {
+		parts := slices.DeleteFunc([]string{f.Cause, f.Advice, f.Dismissal}, func(part string) bool { return part == "" })
+		all[i].Text, all[i].Dismisses = strings.Join(parts, "; "), f.Dismissal != ""
+	}
+	return all
 }
 
 func lacking(what, ifEnrolled string, instances []Instance) []Finding {
 	if instances == nil {
 		return nil
 	}
-	text := "guards and proxies that lack " + what + ": " + some(instances, Name) + "; " + ifEnrolled + "; on other machines, replace the CA file with the output of"
-	return []Finding{{Title: "guards or proxies lack a CA", Text: text, Remedy: command("jeton node ca")}}
+	return []Finding{{Code: "lacks_ca", Title: "guards or proxies lack a CA", Cause: "guards and proxies that lack " + what + ": " + some(instances, Name),
+		Advice: ifEnrolled + "; on other machines, replace the CA file with the output of", Remedy: command("jeton node ca")}}
 }
 
 // The troubles besides an Instance's Problem.
@@ -109,45 +114,48 @@ func findingAbout(trouble string, group []Instance, missingNodes []string, now t
 	}
 	switch {
 	case first.Kind == Guard && missingNodes != nil && (trouble == unguarded || trouble == warning || trouble == unreleased):
-		return Finding{Title: "a guard of " + first.Service + " may be lost",
-			Text: "no node that responds is in contact with " + some(group, seen) + "; first start or remove " + strings.Join(missingNodes, ", ")}
+		return Finding{Code: "guard_maybe_lost", Title: "a guard of " + first.Service + " may be lost",
+			Cause: "no node that responds is in contact with " + some(group, seen), Advice: "first start or remove " + strings.Join(missingNodes, ", ")}
 	case trouble == unguarded:
-		text := "the service " + first.Service + " has no guard, because " + seen(first) + " vanished without shutting down"
+		cause := "the service " + first.Service + " has no guard, because " + seen(first) + " vanished without shutting down"
 		dismissal := "if the service no longer needs it, declare it dead with"
 		if until != 0 && first.State == Lost {
-			text += ", and revocations warn about it for another " + left
+			cause += ", and revocations warn about it for another " + left
 			dismissal = ifDead
 		}
-		return Finding{Title: first.Service + " has no guard", Text: text + "; start it, or read in its log why no node accepts it; " + dismissal, Remedy: forget, Dismisses: true}
+		return Finding{Code: "no_guard", Title: first.Service + " has no guard", Remedy: forget,
+			Cause: cause, Advice: "start it, or read in its log why no node accepts it", Dismissal: dismissal}
 	case trouble == Forgotten:
 		declared := func(i Instance) string { return Name(i) + " by " + i.ForgottenBy }
-		return Finding{Title: "declared dead", Note: true, Text: "for another " + left + ", revocations hold only if these are really dead, as declared: " + some(group, declared)}
+		return Finding{Code: "declared_dead", Title: "declared dead", Note: true,
+			Cause: "for another " + left + ", revocations hold only if these are really dead, as declared: " + some(group, declared)}
 	case first.Kind == Cluster:
-		return Finding{Title: "the previous cluster may still admit callers", Remedy: forget, Dismisses: true,
-			Text: "revocations warn for another " + left + ", because after a recovery or a restore into a new cluster, guards and nodes " +
-				"of the previous cluster may still admit callers; stop or reconnect all of them; once you have done so, declare that with"}
+		return Finding{Code: "outage_at_cluster", Title: "the previous cluster may still admit callers", Remedy: forget,
+			Cause: "revocations warn for another " + left + ", because after a recovery or a restore into a new cluster, guards and nodes " +
+				"of the previous cluster may still admit callers",
+			Advice: "stop or reconnect all of them", Dismissal: "once you have done so, declare that with"}
 	case trouble == warning:
-		return Finding{Title: "a lost " + first.Kind + " may admit revoked callers", Remedy: forget, Dismisses: true,
-			Text: "revocations warn for another " + left + " about " + some(group, seen) +
-				"; reconnect it if it is partitioned; " + ifDead}
+		return Finding{Code: "outage_at_" + first.Kind, Title: "a lost " + first.Kind + " may admit revoked callers", Remedy: forget,
+			Cause:  "revocations warn for another " + left + " about " + some(group, seen),
+			Advice: "reconnect it if it is partitioned", Dismissal: ifDead}
 	case trouble == unreleased:
-		return Finding{Title: "an earlier session may admit revoked callers", Remedy: forget, Dismisses: true,
-			Text: "revocations warn for another " + left + " about " + some(group, seen) +
-				"; if this persists, restart that guard so that it cannot rely on the session; then declare the session dead with"}
+		return Finding{Code: "outage_at_session", Title: "an earlier session may admit revoked callers", Remedy: forget,
+			Cause:  "revocations warn for another " + left + " about " + some(group, seen),
+			Advice: "if this persists, restart that guard so that it cannot rely on the session", Dismissal: "then declare the session dead with"}
 	case trouble == NotAdmitted:
-		return Finding{Title: first.Account + " cannot call " + first.Service, Remedy: command("jeton service show", first.Service),
-			Text: who + " cannot call " + first.Service +
-				", which does not exist, has no usable url, or has no rule for that account; its owner can check that with"}
+		return Finding{Code: trouble, Title: first.Account + " cannot call " + first.Service,
+			Cause:  who + " cannot call " + first.Service + ", which does not exist, has no usable url, or has no rule for that account",
+			Advice: "its owner can check that with", Remedy: command("jeton service show", first.Service)}
 	case trouble == NoCertificate:
-		return Finding{Title: process + " gets no certificate",
-			Text: who + " cannot get a new certificate, and callers refuse a guard without a valid certificate; its log says what to do"}
+		return Finding{Code: trouble, Title: process + " gets no certificate",
+			Cause: who + " cannot get a new certificate, and callers refuse a guard without a valid certificate", Advice: "its log says what to do"}
 	case trouble == NoAutoTLS:
-		return Finding{Title: process + " lacks --tls auto", Text: "the service has tls: auto, so callers will refuse " + who +
-			"; restart that guard with --tls auto and a release that has this flag, or stop it once it gets no more calls"}
+		return Finding{Code: trouble, Title: process + " lacks --tls auto", Cause: "the service has tls: auto, so callers will refuse " + who,
+			Advice: "restart that guard with --tls auto and a release that has this flag, or stop it once it gets no more calls"}
 	case trouble == NotRenewing:
-		return Finding{Title: process + " is not renewing", Text: who + " cannot renew its token, and will fail when that expires; its log says what to do"}
+		return Finding{Code: trouble, Title: process + " is not renewing", Cause: who + " cannot renew its token, and will fail when that expires", Advice: "its log says what to do"}
 	}
-	return Finding{Title: process + " fails", Text: who + " does not work for " + first.Service + "; its log says why"}
+	return Finding{Code: "failing", Title: process + " fails", Cause: who + " does not work for " + first.Service, Advice: "its log says why"}
 }
 
 // Name returns a phrase such as "the guard of shop/orders on web1:8000".

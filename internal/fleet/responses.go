@@ -62,9 +62,14 @@ type Finding struct {
 
 	// Package client lacks the following fields.
 
+	Code    string `json:"code,omitempty"` // a node of an earlier release sends neither the code nor the parts of Text
 	Title   string `json:"title,omitempty"`
 	Service string `json:"service,omitempty"` // whose guards it is about
-	// Dismisses is set if Remedy and the Text after its last semicolon end the finding without a repair.
+	// The parts of Text. Dismissal says how to end the finding without a repair.
+	Cause     string `json:"cause,omitempty"`
+	Advice    string `json:"advice,omitempty"`
+	Dismissal string `json:"dismissal,omitempty"`
+	// Dismisses is set if there is a Dismissal, which Remedy then completes.
 	Dismisses bool `json:"dismisses,omitempty"`
 }
 

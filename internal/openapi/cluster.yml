@@ -36,6 +36,16 @@ paths:
       summary: Make another voter the leader
       requestBody:
         schema: {type: object, properties: {node: {type: string, description: "Its name. Without it, any voter is chosen."}}}
+  /_jeton/facts:
+    get:
+      operationId: getFacts
+      summary: Get the nodes' problems, and the other facts behind `jeton status`
+      description: The response has only the parts that the caller may see. Without a leader, it lacks the records.
+      x-privileges: [monitor]
+      responses:
+        "200":
+          description: The facts.
+          schema: {type: object, required: [members, facts], properties: {members: {$ref: Members}, files: {$ref: FileComparison}, facts: {$ref: Facts}}}
   /_jeton/files:
     get:
       operationId: compareFiles
@@ -136,6 +146,34 @@ components:
               groups: {type: array, items: {$ref: Strings}, description: The nodes that have the entry. Nodes with equal entries share a group.}
         warnings: {$ref: Strings, description: Sentences about differing entries and unreadable files.}
         notes: {$ref: Strings, description: "Sentences about partial entries, and about nodes that were not compared."}
+    Facts:
+      type: object
+      required: [status]
+      properties:
+        status: {type: string, enum: [green, yellow, red]}
+        problems: {type: array, items: {$ref: NodeProblem}, description: "Those of the nodes, their files, and the budgets."}
+        services: {type: array, items: {type: object, properties: {name: {type: string}, observed: {type: boolean}, public: {type: boolean}}}}
+        calls: {$ref: CallSummary}
+        guards: {$ref: Guards}
+        fleet: {$ref: Fleet}
+        tokens: {type: object, additionalProperties: true, description: "How many tokens have each trouble, with the first ten for urgent troubles."}
+        issuers: {type: array, items: {$ref: Issuer}}
+        unused_trusts: {type: integer}
+        role_mappings: {type: object, properties: {open: {$ref: Strings}, doubtful: {$ref: Strings}, first_warning: {type: string}}}
+        unenforced_budget_in_bytes: {type: integer, format: int64, description: It is absent if budgets are enforced.}
+        disabled_at_earlier_provider: {$ref: Strings}
+        unread: {type: object, additionalProperties: {type: string}, description: Why parts could not be read.}
+        forbidden: {$ref: Strings, description: The parts that the caller may not see.}
+    NodeProblem:
+      type: object
+      required: [code, severity, title, cause]
+      properties:
+        code: {type: string, description: docs/reference/status.md lists the codes.}
+        node: {type: string}
+        severity: {type: string, enum: [critical, warning, notice]}
+        title: {type: string}
+        cause: {type: string}
+        remedy: {type: string}
     Members:
       type: object
       required: [cluster_name, nodes, consistency, level]

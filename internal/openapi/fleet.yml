@@ -78,11 +78,15 @@ components:
             type: object
             required: [text]
             properties:
+              code: {type: string}
               title: {type: string}
               service: {type: string, description: The service whose guards the finding is about.}
-              text: {type: string}
+              text: {type: string, description: "The cause, the advice and the dismissal as one sentence."}
+              cause: {type: string}
+              advice: {type: string}
+              dismissal: {type: string, description: How to end the finding without a repair.}
               remedy: {$ref: CommandLine, description: The command that completes the text.}
-              dismisses: {type: boolean, description: The command and the text after the last semicolon end the finding without a repair.}
+              dismisses: {type: boolean, description: The command completes the dismissal.}
               note: {type: boolean, description: It needs no attention.}
         own_only: {type: boolean, description: The caller sees only the accounts that it manages.}
         warned_services: {$ref: Strings, description: "The services about which revocations warn because of a lost guard in this list, and `*` for a removed node or a previous cluster."}

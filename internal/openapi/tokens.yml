@@ -89,6 +89,7 @@ paths:
       x-privileges: [read_security]
       parameters:
         - $ref: UnusedFor
+        - {name: expires_within, in: query, description: "Lists only the valid tokens that expire within this time, and a renewable token only if its renewal is overdue. It excludes the other filters.", schema: {$ref: Duration}}
         - {name: imported, in: query, description: Lists only the tokens whose imported key still works., schema: {type: boolean}}
         - name: created_by
           in: query

@@ -10,6 +10,7 @@ import (
 	"os"
 	"strings"
 
+	"jeton/internal/problem"
 	"jeton/internal/system/errno"
 )
 
@@ -27,9 +28,9 @@ func (e *OtherClusterError) Error() string {
 
 // Explain gives the cause for which the member did not answer at the address, then the next step.
 // err is the error of the last request to it, and nil if that is still in flight.
-func Explain(name, address string, err error) string {
+func Explain(name, address string, err error) problem.Problem {
 	cause, step := diagnose(name, address, err)
-	return name + " is unreachable: " + cause + "; " + step
+	return problem.Unreachable.At(name, name+" is unreachable: "+cause, step)
 }
 
 // WithoutData reports whether a request failed because the node waits for its repair, or has not joined a cluster.

@@ -91,7 +91,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"internal/diskspace", "httpapi/response", "internal/overload", "internal/fleet", "internal/integrity", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
+		ours:    []string{"internal/diskspace", "internal/finding/gather", "httpapi/response", "internal/overload", "internal/fleet", "internal/integrity", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -100,7 +100,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"internal/diskspace", "internal/finding", "internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
+		ours: []string{"internal/diskspace", "internal/budget", "internal/finding/...", "internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
 	},
 	{
 		pkg:  "admin",
@@ -142,7 +142,11 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/finding",
-		ours: []string{"internal/fleet", "internal/integrity", "internal/person", "internal/remedy", "internal/rolemapping", "internal/servicelint", "internal/text/bytesize", "security/service", "security/trust"},
+		ours: []string{"fsm", "internal/fleet", "internal/person", "internal/remedy", "internal/rolemapping", "internal/servicelint", "internal/text/bytesize", "security/service", "security/trust"},
+	},
+	{
+		pkg:  "internal/finding/gather",
+		ours: []string{"admin", "internal/budget", "internal/filecompare", "internal/finding", "internal/resource", "internal/rolemapping", "security", "security/account", "security/service"},
 	},
 	{
 		pkg:  "internal/fleet",
@@ -462,6 +466,9 @@ var rules = []rule{
 		pkg: "internal/reason",
 	},
 	{
+		pkg: "internal/problem",
+	},
+	{
 		pkg: "internal/text/wildcard",
 	},
 	{
@@ -576,9 +583,9 @@ func TestEchosMiddlewareAndRealIPAreNotUsed(t *testing.T) {
 
 func (r rule) allows(importPath string) bool {
 	if pkg, ok := strings.CutPrefix(importPath, module+"/"); ok {
-		// Every package that shows text to people needs safetext and the reasons, and every one that
+		// Every package that shows text to people needs safetext, the reasons and the problems, and every one that
 		// reaches outside needs the machine and its error numbers. The state does neither.
-		if pkg == "internal/text/safetext" || pkg == "internal/reason" || pkg == "internal/system/machine" || pkg == "internal/system/errno" {
+		if pkg == "internal/text/safetext" || pkg == "internal/reason" || pkg == "internal/problem" || pkg == "internal/system/machine" || pkg == "internal/system/errno" {
 			return r.pkg != "fsm"
 		}
 		return slices.ContainsFunc(r.ours, func(entry string) bool {

@@ -46,16 +46,20 @@ func writeBudgets(w io.Writer, c *cli.Client, b jetonclient.Budgets) error {
 	if err := t.Write(w); err != nil {
 		return err
 	}
-	for _, f := range c.Assess(finding.Facts{Budgets: budgetFacts(b)}).Findings {
+	for _, u := range b.Namespaces {
+		for _, warning := range u.Warnings {
+			fmt.Fprintf(w, "\n%s\n", cli.Visible(warning))
+		}
+	}
+	for _, f := range c.Assess(finding.Facts{UnenforcedBudget: unenforcedBudget(b)}).Findings {
 		fmt.Fprintf(w, "\n%s\n", cli.Visible(f.Sentence()))
 	}
 	return nil
 }
 
-func budgetFacts(b jetonclient.Budgets) finding.Budgets {
-	facts := finding.Budgets{Bytes: b.Budget, OnlyWarn: !b.Enforced}
-	for _, u := range b.Namespaces {
-		facts.Warnings = append(facts.Warnings, u.Warnings...)
+func unenforcedBudget(b jetonclient.Budgets) int64 {
+	if b.Enforced {
+		return 0
 	}
-	return facts
+	return b.Budget
 }

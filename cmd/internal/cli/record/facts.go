@@ -11,6 +11,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/finding"
+	"jeton/internal/problem"
 	"jeton/internal/resource"
 	"jeton/internal/rolemapping"
 	"jeton/security/service"
@@ -19,10 +20,11 @@ import (
 
 const guardsPath = "/_jeton/guards"
 
-// ReadFacts adds the records that findings depend on, and the activity of the services.
+// ReadFacts adds the records and the activity of the services, for a node that lacks GET /_jeton/facts. Newer facts
+// belong only in package gather.
 func ReadFacts(ctx context.Context, c *cli.Client, facts *finding.Facts) {
-	if facts.Cluster.Leaderless() {
-		noteFailure(facts, finding.OfServices, get(ctx, c, guardsPath, &facts.Guards))
+	if facts.Leaderless() {
+		noteFailure(facts, finding.OfServices, Get(ctx, c, guardsPath, &facts.Guards))
 		return
 	}
 	noteFailure(facts, finding.OfServices, each(ctx, c, resource.Services, jetonclient.Filter{}, func(s shown[service.Service]) error {
@@ -31,15 +33,16 @@ func ReadFacts(ctx context.Context, c *cli.Client, facts *finding.Facts) {
 	}))
 	readActivity(ctx, c, facts)
 	noteFailure(facts, finding.OfTrusts, readTrusts(ctx, c, facts))
-
-	facts.RoleMappings = map[string]*rolemapping.Mapping{}
 	noteFailure(facts, finding.OfRoleMappings, each(ctx, c, resource.RoleMappings, jetonclient.Filter{}, func(s shown[rolemapping.Mapping]) error {
-		facts.RoleMappings[s.Name] = &s.value
+		facts.AddRoleMapping(s.Name, &s.value)
 		return nil
 	}))
 	budgets, err := c.API.Budgets(ctx)
 	if noteFailure(facts, finding.OfBudgets, c.Explained(err)); err == nil {
-		facts.Budgets = budgetFacts(budgets)
+		facts.UnenforcedBudget = unenforcedBudget(budgets)
+		for _, u := range budgets.Namespaces {
+			facts.Problems = append(facts.Problems, problem.FromSentences(u.Warnings...)...)
+		}
 	}
 	noteFailure(facts, finding.OfPeople, cli.Each(ctx, c, c.API.DisabledAtEarlierProvider, func(p jetonclient.Person) error {
 		facts.DisabledEarlier = append(facts.DisabledEarlier, p.Username)
@@ -61,18 +64,21 @@ func readActivity(ctx context.Context, c *cli.Client, facts *finding.Facts) {
 	var asking sync.WaitGroup
 	var callsErr, guardsErr, fleetErr error
 	if facts.Services != nil {
-		asking.Go(func() { callsErr = get(ctx, c, "/_jeton/calls", &facts.Calls) })
+		asking.Go(func() { callsErr = Get(ctx, c, "/_jeton/calls", &facts.Calls) })
 	}
-	asking.Go(func() { guardsErr = get(ctx, c, guardsPath, &facts.Guards) })
-	asking.Go(func() { fleetErr = get(ctx, c, "/_jeton/fleet", &facts.Fleet) })
+	asking.Go(func() { guardsErr = Get(ctx, c, guardsPath, &facts.Guards) })
+	asking.Go(func() { fleetErr = Get(ctx, c, "/_jeton/fleet", &facts.Fleet) })
 	asking.Wait()
 	noteFailure(facts, finding.OfServices, callsErr)
 	noteFailure(facts, finding.OfServices, guardsErr)
 	noteFailure(facts, finding.OfServices, fleetErr)
 }
 
-// get decodes a response into the type that the node has encoded. It leaves the value zero after an error.
-func get[T any](ctx context.Context, c *cli.Client, path string, into *T) error {
+// IsUnavailable reports whether a route is closed to the user, or unknown to the node.
+func IsUnavailable(err error) bool { return err != nil && unlessUnavailable(err) == nil }
+
+// Get decodes a response into the type that the node has encoded. It leaves the value zero after an error.
+func Get[T any](ctx context.Context, c *cli.Client, path string, into *T) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, path, http.NoBody)
 	if err != nil {
 		return err

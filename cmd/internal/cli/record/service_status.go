@@ -40,7 +40,11 @@ func (g *group) listServices(ctx context.Context, c *cli.Client, urgentFirst boo
 	later := map[finding.Severity][]assessedService{}
 	err := each(ctx, c, g.kind, jetonclient.Filter{}, func(s shown[service.Service]) error {
 		if report.Judge == nil {
-			report = c.Assess(g.serviceFacts(ctx, c, s))
+			facts := g.serviceFacts(ctx, c, s)
+			if facts.Guards.MissingNodes != nil {
+				g.p.Notef("warning: the list of guards is incomplete: any guards at %s are missing", someOf(facts.Guards.MissingNodes))
+			}
+			report = c.Assess(facts)
 		}
 		verdict := report.Judge(finding.ServiceOf(s.Name, s.value))
 		row := assessedService{s, serviceStatus{Verdict: verdict}}
@@ -65,9 +69,6 @@ func (g *group) serviceFacts(ctx context.Context, c *cli.Client, s shown[service
 	readActivity(ctx, c, &facts)
 	for _, f := range c.Assess(finding.Facts{Unread: facts.Unread}).Findings {
 		g.p.Notef("warning: %s", cli.Visible(f.Sentence()))
-	}
-	if facts.Guards.MissingNodes != nil {
-		g.p.Notef("warning: the list of guards is incomplete: any guards at %s are missing", someOf(facts.Guards.MissingNodes))
 	}
 	return facts
 }

@@ -75,38 +75,25 @@ The exit code is 0 whatever the status is. Use 'jeton health' in scripts.`,
 // getStatus lists at most limit expiring tokens.
 func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, error) {
 	s := clusterStatus{Attention: []string{}, Expiring: []tokens.TokenInfo{}}
-	h, err := c.API.Health(ctx, jetonclient.HealthOptions{})
-	if cli.IsStatus(err, http.StatusServiceUnavailable) {
-		// Without a leader the node cannot check most credentials. Its readiness needs none, and names the missing voters.
-		if why := c.API.Ready(ctx); cli.IsStatus(why, http.StatusServiceUnavailable) {
-			return s, notReady(c, c.Explained(why))
-		}
-	}
+	g, err := getFacts(ctx, c)
 	if err != nil {
-		return s, c.Explained(err)
+		return s, err
 	}
-	list, err := c.API.Members(ctx)
-	if err != nil {
-		return s, c.Explained(err)
-	}
-	s.ClusterName, s.Status, s.Nodes = h.ClusterName, h.Status, list.Nodes
-	for _, n := range list.Nodes {
+	s.ClusterName, s.Status, s.Nodes, s.Files = g.Members.ClusterName, g.Facts.Status, g.Members.Nodes, g.Files
+	for _, n := range s.Nodes {
 		if n.Leader {
 			s.Leader = n.Name
 		}
 	}
-	facts := finding.Facts{Cluster: clusterFacts(h, list)}
-	s.compareFiles(ctx, c, &facts)
-	record.ReadFacts(ctx, c, &facts)
-	if !facts.Cluster.Leaderless() {
-		if facts.Tokens, err = tokenStatus(ctx, c, &s, limit); cli.IsStatus(err, http.StatusForbidden) {
-			facts.Forbidden = append(facts.Forbidden, finding.OfTokens)
+	if g.Facts.Has(finding.OfTokens) {
+		if err := s.readTokens(ctx, c, &g, limit); cli.IsStatus(err, http.StatusForbidden) {
+			g.Facts.Forbidden = append(g.Facts.Forbidden, finding.OfTokens)
 		} else if err != nil {
-			facts.Failed(finding.OfTokens, err.Error())
+			g.Facts.Failed(finding.OfTokens, err.Error())
 		}
 	}
-	report := c.Assess(facts)
-	s.Findings, s.Services, s.Guards = report.Findings, report.Services, record.CountGuards(facts.Guards)
+	report := c.Assess(g.Facts)
+	s.Findings, s.Services, s.Guards = report.Findings, report.Services, record.CountGuards(g.Facts.Guards)
 	for _, f := range s.Findings {
 		if f.Severity == finding.Notice {
 			s.Notes = append(s.Notes, f.Sentence())
@@ -117,29 +104,19 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 	return s, nil
 }
 
-// tokenStatus adds what concerns tokens. The user may be allowed to see nodes, but not tokens.
+// readTokens lists the expiring tokens. It reads all tokens only if the node cannot select them.
 // If the list is cut off, it still reports what it has seen.
-func tokenStatus(ctx context.Context, c *cli.Client, s *clusterStatus, limit int) (finding.Tokens, error) {
+func (s *clusterStatus) readTokens(ctx context.Context, c *cli.Client, g *gathered, limit int) error {
 	keepNext := func() {
 		slices.SortFunc(s.Expiring, func(a, b tokens.TokenInfo) int {
 			return cmp.Or(cmp.Compare(a.Expires, b.Expires), cmp.Compare(a.ServiceAccount, b.ServiceAccount), cmp.Compare(a.Name, b.Name))
 		})
 		s.Expiring = s.Expiring[:min(len(s.Expiring), limit)]
 	}
-	var found tokens.OldValues
-	err := tokens.IndexTokens(ctx, c, "", func(t tokens.TokenInfo) error {
-		found.Add(t)
-		if t.ExpiredInUse {
-			found.ExpiredInUse.Add(t.Facts())
-		}
-		if t.Imported && t.PreviousUntil == 0 { // a second rotation would revoke the key at once
-			found.Imported++
-		}
-		if !t.Expired && time.Since(t.LastTouched()) >= finding.UnusedFor {
-			found.Unused++
-		}
-		if t.ExpiresWithin(finding.Soon) {
-			found.ExpiringSoon++
+	defer keepNext()
+	add := func(t tokens.TokenInfo) error {
+		if g.byCommand {
+			g.Facts.Tokens.Add(t.Facts(), time.Now())
 		}
 		if t.ExpiresWithin(tokens.ExpiresSoon) {
 			s.ExpiringTotal++
@@ -148,9 +125,14 @@ func tokenStatus(ctx context.Context, c *cli.Client, s *clusterStatus, limit int
 			}
 		}
 		return nil
-	})
-	keepNext()
-	return found.Tokens, err
+	}
+	if !g.byCommand {
+		// During an upgrade, a load balancer may send this request to a node that refuses the parameter.
+		if err := tokens.ExpiringTokens(ctx, c, add); !cli.IsStatus(err, http.StatusBadRequest) {
+			return err
+		}
+	}
+	return tokens.IndexTokens(ctx, c, "", add)
 }
 
 func (s clusterStatus) write(w io.Writer) error {

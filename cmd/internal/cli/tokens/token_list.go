@@ -160,9 +160,17 @@ func listExpiring(ctx context.Context, p *cli.Program, c *cli.Client, output *cl
 	return list.finish(list.explained(ctx, err))
 }
 
+// ExpiringTokens yields the tokens of all accounts that expire within ExpiresSoon.
+func ExpiringTokens(ctx context.Context, c *cli.Client, yield func(TokenInfo) error) error {
+	list := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
+		return c.API.ExpiringTokens(ctx, ExpiresSoon)
+	}
+	return cli.Each(ctx, c, list, func(t jetonclient.Token) error { return yield(indexToken(t)) })
+}
+
 // ExpiresWithin is false for a renewable token unless its renewal is overdue.
 func (t TokenInfo) ExpiresWithin(d time.Duration) bool {
-	return (!t.Renewable || t.RenewalOverdue) && t.Expires != 0 && !t.Expired && time.Until(time.UnixMilli(t.Expires)) < d
+	return t.Facts().ExpiresWithin(d, time.Now())
 }
 
 // listImported lists the selected tokens with an imported key.
@@ -317,13 +325,4 @@ func (t TokenInfo) qualifiedName() string { return t.ServiceAccount + "/" + t.Na
 func (t TokenInfo) QualifiedRow() []string {
 	t.Name = t.qualifiedName()
 	return t.row()
-}
-
-// LastTouched is the end of the hour in which the token was last used, or else its creation.
-// The API's unused_for counts from the same time.
-func (t tokenTimes) LastTouched() time.Time {
-	if t.LastUsed == 0 {
-		return time.UnixMilli(t.Created)
-	}
-	return time.UnixMilli(t.LastUsed).Add(time.Hour)
 }

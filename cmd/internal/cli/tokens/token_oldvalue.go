@@ -3,6 +3,7 @@ package tokens
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/finding"
@@ -11,17 +12,10 @@ import (
 // OldValues collects the tokens whose previous secret is still in use, and those that a second holder has tried to renew.
 type OldValues struct{ finding.Tokens }
 
-func (o *OldValues) Add(t TokenInfo) {
-	if t.SecondHolder.At != 0 && !t.Expired {
-		o.TwoHolders.Add(t.Facts())
-	}
-	if t.PreviousInUse && t.SecondHolder.At == 0 { // a second holder may be an attacker, who must not get the new secret
-		o.PreviousInUse.Add(t.Facts())
-	}
-}
+func (o *OldValues) Add(t TokenInfo) { o.Tokens.Add(t.Facts(), time.Now()) }
 
 func (o *OldValues) warn(p *cli.Program, c *cli.Client) {
-	for _, f := range c.Assess(finding.Facts{Tokens: o.Tokens}).Findings {
+	for _, f := range c.Assess(finding.Facts{Tokens: finding.Tokens{TwoHolders: o.TwoHolders, PreviousInUse: o.PreviousInUse}}).Findings {
 		p.Notef("warning: %s", f.Sentence())
 	}
 }
@@ -29,8 +23,9 @@ func (o *OldValues) warn(p *cli.Program, c *cli.Client) {
 // Facts returns what findings say about the token.
 func (t TokenInfo) Facts() finding.Token {
 	return finding.Token{
-		Account: t.ServiceAccount, Name: t.Name, Expires: t.Expires, PreviousLastUsed: t.PreviousLastUsed, PreviousUntil: t.PreviousUntil,
-		Renewable: t.Renewable, Enrolled: t.Enrollment.At != 0, AwaitsEnrollment: t.Enrollment.Awaited, SecondHolder: finding.SecondHolder(t.SecondHolder),
+		Account: t.ServiceAccount, Name: t.Name, Created: t.Created, LastUsed: t.LastUsed, Expires: t.Expires, ExpiredInUse: t.ExpiredInUse, Imported: t.Imported,
+		PreviousLastUsed: t.PreviousLastUsed, PreviousUntil: t.PreviousUntil, PreviousInUse: t.PreviousInUse, Renewable: t.Renewable, RenewalOverdue: t.RenewalOverdue,
+		Enrolled: t.Enrollment.At != 0, AwaitsEnrollment: t.Enrollment.Awaited, SecondHolder: finding.SecondHolder(t.SecondHolder),
 	}
 }
 

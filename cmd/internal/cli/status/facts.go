@@ -1,0 +1,82 @@
+package status
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/record"
+	"jeton/internal/finding"
+	"jeton/internal/person"
+	"jeton/internal/problem"
+)
+
+// gathered is the response of GET /_jeton/facts.
+type gathered struct {
+	Members jetonclient.Members         `json:"members"`
+	Files   *jetonclient.FileComparison `json:"files"`
+	Facts   finding.Facts               `json:"facts"`
+
+	// byCommand is set if the command gathers the facts, because the node runs an earlier release, or a proxy
+	// passes only some routes.
+	byCommand bool
+}
+
+func getFacts(ctx context.Context, c *cli.Client) (g gathered, err error) {
+	if err = record.Get(ctx, c, "/_jeton/facts", &g); record.IsUnavailable(err) {
+		g.byCommand, err = true, g.readNodes(ctx, c)
+	}
+	if cli.IsStatus(err, http.StatusServiceUnavailable) {
+		// Without a leader the node cannot check most credentials. Its readiness needs none, and names the missing voters.
+		if why := c.API.Ready(ctx); cli.IsStatus(why, http.StatusServiceUnavailable) {
+			return g, notReady(c, c.Explained(why))
+		}
+	}
+	for _, m := range g.Members.Nodes {
+		g.Facts.Nodes = append(g.Facts.Nodes, nodeFacts(m))
+	}
+	if err == nil && g.byCommand {
+		g.compareFiles(ctx, c)
+		record.ReadFacts(ctx, c, &g.Facts)
+	}
+	return g, err
+}
+
+func nodeFacts(m jetonclient.Member) finding.Node {
+	n := finding.Node{Name: m.Name, Answers: m.Answers, AuditEnabled: m.AuditEnabled, Provider: (*person.ProviderStatus)(m.Provider)}
+	if m.CertificateExpires != nil {
+		expires, _ := time.Parse(time.RFC3339, *m.CertificateExpires) // zero stands for unknown
+		n.CertificateExpires = cli.UnixMilli(expires)
+	}
+	return n
+}
+
+func (g *gathered) readNodes(ctx context.Context, c *cli.Client) error {
+	health, err := c.API.Health(ctx, jetonclient.HealthOptions{})
+	if err != nil {
+		return c.Explained(err)
+	}
+	g.Members, err = c.API.Members(ctx)
+	states := map[string]string{}
+	for _, m := range g.Members.Nodes {
+		states[m.Name] = m.State
+	}
+	g.Facts.Status, g.Facts.Problems = health.Status, problem.FromHealth(health.Jeton.Reason, g.Members.Warnings, states)
+	return c.Explained(err)
+}
+
+// compareFiles adds the comparison of the nodes' files, which needs no leader.
+func (g *gathered) compareFiles(ctx context.Context, c *cli.Client) {
+	files, err := c.API.CompareFiles(ctx, "")
+	switch {
+	case err == nil:
+		g.Files, g.Facts.Problems = &files, slices.Concat(g.Facts.Problems, problem.FromSentences(files.Warnings...), problem.FromSentences(files.Notes...))
+	case cli.IsStatus(err, http.StatusBadRequest): // how a node refuses an unknown route
+		g.Facts.Problems = append(g.Facts.Problems, problem.FilesUncompared.New("the nodes' files were not compared", cli.UpgradeAdvice))
+	case !cli.IsStatus(err, http.StatusNotFound): // a proxy may pass only some routes
+		g.Facts.Failed(finding.OfFiles, c.Explained(err).Error())
+	}
+}

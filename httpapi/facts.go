@@ -1,0 +1,27 @@
+package httpapi
+
+import (
+	"context"
+
+	"jeton/internal/finding/gather"
+)
+
+// facts responds with everything from which jeton status derives its findings.
+func (s *server) facts(ctx context.Context, r *request) (answer, error) {
+	g := gather.Gatherer{Admin: s.admin, Security: s.security, Who: r.who}
+	if err := g.ReadNodes(ctx); err != nil {
+		return answer{}, err
+	}
+	g.ReadRest(ctx, func(err error) string {
+		f, known := describe(r, err)
+		if !known {
+			s.log.ErrorContext(ctx, "internal error", "error", err)
+		}
+		return f.reason
+	})
+	body := object{{"members", membersOf(g.Nodes)}, {"facts", g.Facts}}
+	if g.Files != nil {
+		body = append(body, object{{"files", g.Files}}...)
+	}
+	return ok(body), nil
+}

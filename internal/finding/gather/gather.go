@@ -1,0 +1,181 @@
+// Package gather collects the facts for findings at a node, for the console and for GET /_jeton/facts. It has no
+// privileges of its own: each part comes from an operation that authorizes the caller.
+package gather
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"jeton/admin"
+	"jeton/internal/budget"
+	"jeton/internal/filecompare"
+	"jeton/internal/finding"
+	"jeton/internal/resource"
+	"jeton/internal/rolemapping"
+	"jeton/security"
+	"jeton/security/account"
+	"jeton/security/service"
+)
+
+// Gatherer collects the facts that one caller may see, for one request.
+type Gatherer struct {
+	Admin    *admin.Service
+	Security *security.Service
+	Who      security.Identity
+	// FilesAge is how old the comparison of the nodes' files may be.
+	FilesAge time.Duration
+
+	Facts finding.Facts
+	// The responses behind some of the facts, which views also show.
+	Nodes   admin.NodesInfo
+	Files   *filecompare.FileComparison // nil if the files were not compared
+	Budgets budget.Report
+}
+
+// ReadNodes adds the cluster's health, and the problems of its members.
+func (g *Gatherer) ReadNodes(ctx context.Context) (err error) {
+	if err := g.Security.Authorize(ctx, g.Who, account.ActionHealth); err != nil {
+		return err
+	}
+	g.Nodes, err = g.Admin.Nodes(ctx, g.Who)
+	g.Facts.Status, g.Facts.Problems = g.Nodes.Health.Status, g.Nodes.Problems
+	for _, n := range g.Nodes.Nodes {
+		g.Facts.Nodes = append(g.Facts.Nodes, finding.Node{
+			Name: n.Name, Answers: n.Answers, CertificateExpires: n.CertificateExpires, AuditEnabled: n.AuditEnabled, Provider: n.Provider,
+		})
+	}
+	return err
+}
+
+// ReadRest adds all other parts. It reads them concurrently, because several parts wait for the nodes that are
+// down. If a part fails, the facts say so in the words of explain.
+func (g *Gatherer) ReadRest(ctx context.Context, explain func(error) string) {
+	parts := []struct {
+		name   finding.Part
+		action string
+		read   func(context.Context) error
+	}{
+		{finding.OfFiles, account.ActionNodesInfo, g.readFiles},
+		{finding.OfServices, resource.Services.Actions().Get, g.ReadServices},
+		{finding.OfBudgets, account.ActionGetServiceAccounts, g.readBudgets},
+		{finding.OfTokens, account.ActionAllCredentials, g.readTokens},
+		{finding.OfTrusts, account.ActionGetIssuers, g.readIssuers},
+		{finding.OfTrusts, account.ActionGetTrusts, g.readTrusts},
+		{finding.OfRoleMappings, account.ActionGetRoleMappings, g.readRoleMappings},
+		{finding.OfPeople, account.ActionGetUser, g.readPeople},
+	}
+	var reading sync.WaitGroup
+	errs := make([]error, len(parts))
+	for i, part := range parts {
+		switch {
+		case g.Facts.Leaderless() && part.name != finding.OfFiles && part.name != finding.OfServices:
+		case !g.Who.MayOn(part.action, ""):
+			g.Facts.Forbidden = append(g.Facts.Forbidden, part.name)
+		default:
+			reading.Go(func() { errs[i] = part.read(ctx) })
+		}
+	}
+	reading.Wait()
+	g.Facts.Forbidden = slices.Compact(g.Facts.Forbidden)
+	for i, err := range errs {
+		if err != nil {
+			g.Facts.Failed(parts[i].name, explain(err))
+		}
+	}
+	if g.Files != nil {
+		g.Facts.Problems = append(g.Facts.Problems, g.Files.Problems...)
+	}
+	for _, usage := range g.Budgets.Namespaces {
+		g.Facts.Problems = append(g.Facts.Problems, usage.Problems...)
+	}
+}
+
+func (g *Gatherer) readFiles(ctx context.Context) error {
+	files, err := g.Security.CompareFiles(ctx, g.Who, "", g.FilesAge)
+	if err == nil {
+		g.Files = &files
+	}
+	return err
+}
+
+// ReadServices adds the services and their activity. Without a leader, only the guards can be read.
+func (g *Gatherer) ReadServices(ctx context.Context) (err error) {
+	if g.Facts.Leaderless() {
+		g.Facts.Guards, err = g.Security.ListGuards(ctx, g.Who)
+		return err
+	}
+	_, records, err := g.Security.RecordsSeq(ctx, g.Who, resource.Services, nil)
+	if err != nil {
+		return err
+	}
+	for record := range records {
+		g.Facts.Services = append(g.Facts.Services, finding.ServiceOf(record.Name, *record.Settings.(*service.Service)))
+	}
+	return g.ReadActivity(ctx)
+}
+
+// ReadActivity adds the guards and the fleet, and the calls if the facts have a service.
+func (g *Gatherer) ReadActivity(ctx context.Context) error {
+	var asking sync.WaitGroup
+	var callsErr, guardsErr, fleetErr error
+	if g.Facts.Services != nil {
+		asking.Go(func() { g.Facts.Calls, callsErr = g.Security.CallSummary(ctx, g.Who) })
+	}
+	asking.Go(func() { g.Facts.Guards, guardsErr = g.Security.ListGuards(ctx, g.Who) })
+	asking.Go(func() { g.Facts.Fleet, fleetErr = g.Security.ListFleet(ctx, g.Who) })
+	asking.Wait()
+	return cmp.Or(callsErr, guardsErr, fleetErr)
+}
+
+func (g *Gatherer) readBudgets(ctx context.Context) (err error) {
+	if g.Budgets, err = g.Security.Budgets(ctx, g.Who); !g.Budgets.Enforced {
+		g.Facts.UnenforcedBudget = g.Budgets.Budget
+	}
+	return err
+}
+
+func (g *Gatherer) readTokens(ctx context.Context) error {
+	_, tokens, err := g.Security.AllCredentialsSeq(ctx, g.Who, 0)
+	if err != nil {
+		return err
+	}
+	now := g.Security.Now()
+	for t := range tokens {
+		g.Facts.Tokens.Add(finding.Token{
+			Account: t.Account, Name: t.Name, Created: t.Created, LastUsed: t.LastUsed, Expires: t.Expires, ExpiredInUse: t.ExpiredInUse, Imported: t.Imported,
+			PreviousLastUsed: t.PreviousLastUsed, PreviousUntil: t.PreviousUntil, PreviousInUse: t.PreviousInUse, Renewable: t.Renewable, RenewalOverdue: t.RenewalOverdue,
+			Enrolled: t.Enrollment.At != 0, AwaitsEnrollment: t.Enrollment.Awaited, SecondHolder: t.SecondHolder,
+		}, now)
+	}
+	return nil
+}
+
+func (g *Gatherer) readIssuers(ctx context.Context) (err error) {
+	g.Facts.Issuers, err = g.Security.Issuers(ctx, g.Who, security.IssuerFilter{})
+	return err
+}
+
+func (g *Gatherer) readTrusts(ctx context.Context) error {
+	unused, err := g.Security.Trusts(ctx, g.Who, security.TrustFilter{UnusedFor: finding.UnusedFor})
+	g.Facts.UnusedTrusts = len(unused)
+	return err
+}
+
+func (g *Gatherer) readRoleMappings(ctx context.Context) error {
+	mappings, err := g.Security.Records(ctx, g.Who, resource.RoleMappings, nil)
+	for _, m := range mappings {
+		g.Facts.AddRoleMapping(m.Name, m.Settings.(*rolemapping.Mapping))
+	}
+	return err
+}
+
+func (g *Gatherer) readPeople(ctx context.Context) error {
+	people, err := g.Security.DisabledAtEarlierProvider(ctx, g.Who)
+	for _, p := range people {
+		g.Facts.DisabledEarlier = append(g.Facts.DisabledEarlier, p.Username)
+	}
+	return err
+}
