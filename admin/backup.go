@@ -10,6 +10,7 @@ import (
 	"jeton/admin/backup"
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/errcode"
 	"jeton/security"
 	"jeton/security/account"
 	"jeton/security/audit"
@@ -89,7 +90,7 @@ func backupError(err error) error {
 		backup.ErrDamaged, backup.ErrNoBackup, backup.ErrVersion, backup.ErrPassphrase, backup.ErrShortPassphrase,
 	} {
 		if errors.Is(err, fault) {
-			return &security.ArgumentError{Reason: err.Error()}
+			return errcode.Of(err).Wrap(&security.ArgumentError{Reason: err.Error()})
 		}
 	}
 	return err

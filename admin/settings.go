@@ -10,6 +10,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/internal/errcode"
 	"jeton/internal/person"
 	"jeton/security"
 	"jeton/security/account"
@@ -35,7 +36,7 @@ func (s *Service) PutClusterSettings(ctx context.Context, who security.Identity,
 	}
 	change, set, err := clustersettings.Parse(texts)
 	if err != nil {
-		return nil, &security.ArgumentError{Reason: err.Error()}
+		return nil, errcode.Of(err).Wrap(&security.ArgumentError{Reason: err.Error()})
 	}
 	if change, err = s.authorizeTokenSettings(ctx, who, change); err != nil {
 		return nil, err

@@ -6,9 +6,12 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"net/url"
+	"strconv"
 	"strings"
 
 	"jeton/httpapi/response"
+	"jeton/internal/errcode"
 	"jeton/internal/resource"
 	"jeton/security"
 	"jeton/security/account"
@@ -92,7 +95,10 @@ func (s *server) confirmRevocations(ctx context.Context, r *request) (answer, er
 	return ok(acknowledged{true}), s.security.ConfirmRevocations(ctx, r.who, of)
 }
 
-const maxCheckedChanges = 1000
+const (
+	maxCheckedChanges = 1000
+	maxChangeCodes    = 100 // keeps the header below 3 KB
+)
 
 // checkChanges says what would happen to each change. It decodes a body as the change's route does.
 func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
@@ -119,7 +125,8 @@ func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
 		return f.reason
 	}
 	body := response.CheckedChanges{Changes: []response.CheckedChange{}}
-	for _, change := range changes {
+	r.changeCodes = url.Values{}
+	for i, change := range changes {
 		v := rehearse(ctx, rehearsal, change)
 		if err := ctx.Err(); err != nil {
 			return answer{}, err
@@ -127,6 +134,9 @@ func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
 		checked := response.CheckedChange{
 			Error: reason(v.Err), Denied: reason(v.Denied), Warnings: v.Warnings,
 			MissingRoles: v.MissingRoles, MissingAccounts: v.MissingAccounts, Tokens: v.Tokens, CutsOffRecentCaller: v.CutsOffRecentCaller,
+		}
+		if v.Err != nil && len(r.changeCodes) < maxChangeCodes {
+			r.changeCodes.Set(strconv.Itoa(i), string(errcode.Of(v.Err)))
 		}
 		if v.Completed != nil {
 			checked.Body = rawJSON(v.Completed)
@@ -153,5 +163,5 @@ func rehearse(ctx context.Context, rehearsal *security.Rehearsal, c response.Rec
 	case kind != nil && kind.Prunable():
 		return rehearsal.Delete(ctx, kind, kind.Split(c.Name))
 	}
-	return security.Verdict{Err: illegalArgument("a change must put a role, an issuer, an account or a trust, or delete an account or a trust")}
+	return security.Verdict{Err: errcode.UnknownKind.Wrap(illegalArgument("a change must put a role, an issuer, an account or a trust, or delete an account or a trust"))}
 }

@@ -1,16 +1,19 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
 	"jeton/admin"
 	"jeton/cluster/peer"
 	"jeton/internal/diskspace"
+	"jeton/internal/errcode"
 	"jeton/internal/fleet"
 	"jeton/security"
 	"jeton/security/account"
@@ -52,10 +55,14 @@ var errorTable = []errorRow{
 		return &fault{status: http.StatusRequestEntityTooLarge, kind: "content_too_long_exception", reason: err.Error()}
 	}),
 	forError(func(r *request, e *security.TokenNameError) *fault {
+		f := validationFailed(e.Error())
 		if r.route != nil && r.route.bareNameError {
-			return illegalArgument("%s", e.Error())
+			f = illegalArgument("%s", e.Error())
 		}
-		return validationFailed(e.Error())
+		if strings.Contains(e.Name, "*") {
+			f.code = errcode.TokenNamePattern
+		}
+		return f
 	}),
 	forError(func(_ *request, e *security.EmptyPathError) *fault { return validationFailed(e.Error()) }),
 	forError(func(_ *request, e *security.UnknownAccountError) *fault { return illegalArgument("%s", e.Error()) }),
@@ -121,7 +128,9 @@ func forSentinel(sentinel error, describe func(*request, error) *fault) errorRow
 func describe(r *request, err error) (f *fault, known bool) {
 	for _, row := range errorTable {
 		if f := row(r, err); f != nil {
-			return r.redactFault(f), true
+			f = r.redactFault(f)
+			f.code = cmp.Or(f.code, errcode.Of(err))
+			return f, true
 		}
 	}
 	return internalError(), false
@@ -243,16 +252,19 @@ func unauthenticated(r *request, e *security.AuthenticationError) *fault {
 
 func unauthorized(r *request, e *security.PermissionError) *fault {
 	caller := callerText(r, e.Caller)
-	reason := fmt.Sprintf("action [%s] is unauthorized for %s%s", e.Action, caller, rolesText(e))
+	details := url.Values{"caller": {e.Caller.Username}}
+	reason := fmt.Sprintf("action [%s] is unauthorized for %s%s", e.Action, caller, rolesText(e, details))
 	switch {
 	case e.RunAs != "":
 		reason += fmt.Sprintf(", because %s is unauthorized to run as [%s]", caller, e.RunAs)
 	case e.Outside != "":
 		reason += ", because " + e.Outside
+		details.Set("because", e.Outside)
 	case len(e.GrantedBy) > 0:
 		reason += fmt.Sprintf(", this action is granted by the cluster privileges [%s]", strings.Join(e.GrantedBy, ","))
+		details.Set("privileges", strings.Join(e.GrantedBy, ","))
 	}
-	return &fault{status: http.StatusForbidden, kind: "security_exception", reason: reason}
+	return &fault{status: http.StatusForbidden, kind: "security_exception", reason: reason, code: errcode.Forbidden, details: details}
 }
 
 // callerText names the caller, and the user that the caller runs as.
@@ -268,8 +280,8 @@ func callerText(r *request, who security.Identity) string {
 }
 
 // rolesText lists the roles that exist, then those that do not. It lists none for service
-// accounts.
-func rolesText(e *security.PermissionError) string {
+// accounts. It also adds the lists to details.
+func rolesText(e *security.PermissionError, details url.Values) string {
 	if e.Caller.ServiceAccount {
 		return ""
 	}
@@ -277,9 +289,11 @@ func rolesText(e *security.PermissionError) string {
 		return slices.Contains(e.MissingRoles, name)
 	})
 	text := fmt.Sprintf(" with effective roles [%s]", strings.Join(effective, ","))
+	details.Set("roles", strings.Join(effective, ","))
 	if len(e.MissingRoles) > 0 {
 		missing := slices.Sorted(slices.Values(e.MissingRoles))
 		text += fmt.Sprintf(" (assigned roles [%s] were not found)", strings.Join(missing, ","))
+		details.Set("undefined_roles", strings.Join(missing, ","))
 	}
 	return text
 }

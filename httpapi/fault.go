@@ -1,10 +1,14 @@
 package httpapi
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
+
+	"jeton/internal/errcode"
 )
 
 // fault is an error response.
@@ -19,6 +23,8 @@ type fault struct {
 	root       *fault // root cause; nil: the fault itself
 	bare       bool   // a flat body without the status
 	whole      object // the body itself, in place of the envelope
+	code       errcode.Code
+	details    url.Values // parts of reason, for programs
 }
 
 func (f *fault) Error() string { return f.reason }
@@ -37,13 +43,14 @@ func noHandler(r *request) *fault {
 		status: status,
 		reason: fmt.Sprintf("no handler found for uri [%s] and method [%s]", r.uri, r.method),
 		bare:   true,
+		code:   errcode.UnknownRoute,
 	}
 }
 
 func wrongMethod(r *request, allowed []string) *fault {
 	f := flat(http.StatusMethodNotAllowed, fmt.Sprintf(
 		"Incorrect HTTP method for uri [%s] and method [%s], allowed: [%s]", r.uri, r.method, strings.Join(allowed, ", ")))
-	f.allow = allowed
+	f.allow, f.code = allowed, errcode.UnknownRoute
 	return f
 }
 
@@ -97,8 +104,17 @@ func (f *fault) headerKey() object {
 	}
 }
 
+// maxErrorDetails keeps a response's headers within the 4 KB that nginx accepts by default.
+const maxErrorDetails = 2048
+
 // setHeaders sets the headers that belong to the fault.
 func (f *fault) setHeaders(h http.Header) {
+	// Every error has a code, because a client otherwise guesses the code from the reason.
+	value := "code=" + string(cmp.Or(f.code, errcode.Other))
+	if details := f.details.Encode(); details != "" && len(details) <= maxErrorDetails {
+		value += "&" + details
+	}
+	h.Set(errorHeader, value)
 	if len(f.allow) > 0 {
 		h.Set("Allow", strings.Join(f.allow, ","))
 	}

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"jeton/internal/errcode"
 )
 
 // check validates the value of the parameter name.
@@ -125,7 +127,7 @@ func unrecognized(r *request, unknown []string) error {
 	if len(unknown) > 1 {
 		noun = "parameters"
 	}
-	return illegalArgument("request [%s] contains unrecognized %s: %s", r.path, noun, strings.Join(list, ", "))
+	return errcode.UnknownParameter.Wrap(illegalArgument("request [%s] contains unrecognized %s: %s", r.path, noun, strings.Join(list, ", ")))
 }
 
 func anything(string, string) error { return nil }

@@ -20,6 +20,9 @@ func (r *request) redactFault(f *fault) *fault {
 	}
 	clean := *f
 	clean.reason = r.redact(f.reason)
+	if clean.reason != f.reason {
+		clean.details = nil // they could repeat the credential
+	}
 	clean.extra, clean.whole = r.redactMembers(f.extra), r.redactMembers(f.whole)
 	clean.cause, clean.root = r.redactFault(f.cause), r.redactFault(f.root)
 	return &clean

@@ -1,7 +1,9 @@
 package httpapi
 
 import (
+	"net/http"
 	"net/url"
+	"strings"
 	"testing"
 )
 
@@ -13,6 +15,16 @@ func TestThePartsOfASplitTokenAreRedacted(t *testing.T) {
 	} {
 		if got := r.redact("no credential [" + first + "] of [" + second + "]"); got != "no credential [[redacted]] of [[redacted]]" {
 			t.Errorf("got %s", got)
+		}
+	}
+}
+
+func TestTheErrorHeaderOmitsSecretAndLongDetails(t *testing.T) {
+	for _, name := range []string{"AQEBm3kZ0aB1cD2eF3gH4iJ5kL6mN7oPqR8sT9uV0wX1yZ2aB3cD4eF5", strings.Repeat("a.", maxErrorDetails)} {
+		f, _ := describe(&request{}, allKnown("persistent", []sentSetting{{name: name}}))
+		header := http.Header{}
+		if f.setHeaders(header); header.Get(errorHeader) != "code=unknown_setting" {
+			t.Errorf("got %v", header)
 		}
 	}
 }

@@ -15,6 +15,7 @@ const (
 	confirmedHeader = "X-Jeton-Confirmed"
 	pendingHeader   = "X-Jeton-Pending"
 	warningHeader   = "X-Jeton-Warning"
+	errorHeader     = "X-Jeton-Error"
 )
 
 // setReportHeaders runs when the status is known and nothing has been sent. It reports how many
@@ -33,6 +34,9 @@ func setReportHeaders(response *echo.Response, r *request, report *security.Repo
 	}
 	if warning := report.Warning(); warning != "" {
 		response.Header().Set(warningHeader, warning)
+	}
+	if len(r.changeCodes) > 0 && response.Status == http.StatusOK {
+		response.Header().Set(errorHeader, r.changeCodes.Encode())
 	}
 }
 

@@ -55,6 +55,8 @@ type request struct {
 	calling bool          // the handler was called and may have changed something
 	// takeTurn is server.takeTurn until the response begins. Calling it again does nothing.
 	takeTurn func() error
+
+	changeCodes url.Values // the codes of the changes that checkChanges refused, by index
 }
 
 // decode reads everything that depends on neither the route nor the body. It keeps what it

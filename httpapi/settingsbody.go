@@ -2,10 +2,12 @@ package httpapi
 
 import (
 	"encoding/json"
+	"net/url"
 	"slices"
 	"strings"
 
 	"jeton/internal/clustersettings"
+	"jeton/internal/errcode"
 	"jeton/internal/text/wildcard"
 )
 
@@ -123,7 +125,9 @@ func (s sentSetting) resetsMany() bool { return s.text == nil && strings.HasSuff
 func allKnown(section string, list []sentSetting) error {
 	for _, s := range list {
 		if len(s.names()) == 0 && !s.resetsMany() {
-			return illegalArgument("%s setting [%s], not recognized%s", section, s.name, meantSetting(s.name))
+			f := illegalArgument("%s setting [%s], not recognized%s", section, s.name, meantSetting(s.name))
+			f.code, f.details = errcode.UnknownSetting, url.Values{"setting": {s.name}}
+			return f
 		}
 	}
 	return nil

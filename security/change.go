@@ -9,8 +9,10 @@ import (
 	"strings"
 
 	"jeton/fsm"
+	"jeton/internal/errcode"
 	"jeton/internal/resource"
 	"jeton/internal/text/spelling"
+	"jeton/security/account"
 	"jeton/security/internal/reduction"
 	"jeton/security/internal/stored"
 	"jeton/security/service"
@@ -202,8 +204,11 @@ func (c *change) checkForm(nameFaults ...string) error {
 	if c.settings != nil {
 		nameFaults = append(nameFaults, c.settings.CheckForm(c.name.Last())...)
 	}
-	if nameFaults != nil {
-		return &ValidationError{nameFaults}
+	switch {
+	case nameFaults == nil:
+		return nil
+	case c.kind.Owned() && strings.EqualFold(c.name[0], account.ReservedNamespace):
+		return errcode.ReservedNamespace.Wrap(&ValidationError{nameFaults})
 	}
-	return nil
+	return &ValidationError{nameFaults}
 }

@@ -8,6 +8,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/errcode"
 	"jeton/security/internal/slowhash"
 	"jeton/security/token"
 )
@@ -23,7 +24,7 @@ var (
 	// ErrTooLarge: the change does not fit one entry of the log.
 	ErrTooLarge = errors.New("the change is larger than 1 MiB, the limit for one change; nothing was changed: split it into smaller requests")
 	// ErrTokensDisabled: the OAuth 2.0 token service is off on this node.
-	ErrTokensDisabled = errors.New("security tokens are not enabled")
+	ErrTokensDisabled = errcode.TokensDisabled.Wrap(errors.New("security tokens are not enabled"))
 	// ErrServiceAccountGrant: a service account asked for an access token of its own.
 	ErrServiceAccountGrant = errors.New("OAuth2 token creation is not supported for service accounts")
 	// ErrNothingToInvalidate: invalidation of an unknown token, in a cluster that never

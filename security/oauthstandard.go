@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"jeton/fsm"
+	"jeton/internal/errcode"
 	"jeton/security/account"
 	"jeton/security/token"
 )
@@ -41,7 +42,7 @@ func (o *oauthServer) createForAccount(ctx context.Context, who Identity, r Acce
 		return o.exchangeSession(ctx, who, session, r)
 	}
 	if who.serviceToken == nil {
-		return IssuedToken{}, &GrantError{InvalidClient, "only service accounts get access tokens here: send the account as client_id, and as client_secret a token that was created through the API"}
+		return IssuedToken{}, errcode.NotServiceAccount.Wrap(&GrantError{InvalidClient, "only service accounts get access tokens here: send the account as client_id, and as client_secret a token that was created through the API"})
 	}
 	who, err := o.narrow(ctx, who, r)
 	if err != nil {

@@ -1,6 +1,7 @@
 package security
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -101,7 +102,7 @@ func TestATokenFromAFileGetsNoAccessToken(t *testing.T) {
 	n.bootstrap()
 	for _, authorization := range []string{bearer(fleet, "filed", "secret of the file"), basic(ReservedUser, password)} {
 		_, err := n.CreateAccessToken(t.Context(), n.expectAccepted(authorization), nil)
-		if refused, ok := err.(*GrantError); !ok || refused.Code != InvalidClient {
+		if refused, ok := errors.AsType[*GrantError](err); !ok || refused.Code != InvalidClient {
 			t.Errorf("%v", err)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"jeton/fsm"
+	"jeton/internal/errcode"
 	"jeton/security/account"
 	"jeton/security/internal/bulk"
 	"jeton/security/internal/listing"
@@ -30,7 +31,7 @@ func (s *Service) PutRole(ctx context.Context, who Identity, name string, d acco
 
 func checkRoleName(name string) error {
 	if _, reserved := account.ReservedRole(name); reserved {
-		return &ArgumentError{"role [" + name + "] is reserved and cannot be modified."}
+		return errcode.ReservedRole.Wrap(&ArgumentError{"role [" + name + "] is reserved and cannot be modified."})
 	}
 	if err := account.CheckName("role", name); err != nil {
 		return invalid(err.Error())
@@ -110,7 +111,7 @@ func (s *Service) DeleteRole(ctx context.Context, who Identity, name string) (fo
 
 func (s *Service) deleteRole(ctx context.Context, name string) (found bool, err error) {
 	if _, reserved := account.ReservedRole(name); reserved {
-		return false, &ArgumentError{"role [" + name + "] is reserved and cannot be deleted"}
+		return false, errcode.ReservedRole.Wrap(&ArgumentError{"role [" + name + "] is reserved and cannot be deleted"})
 	}
 	if account.CheckName("role", name) != nil {
 		return false, nil // there is none

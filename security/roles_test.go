@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
+	"jeton/internal/errcode"
 	"jeton/internal/testing/servicetest"
 	"jeton/security/account"
 )
@@ -236,7 +237,7 @@ func TestRolesOfABulkRequestAreIndependent(t *testing.T) {
 	want := BulkResult{
 		Created: []string{"new-2", "new-1"}, Updated: []string{"other"}, Noop: []string{"same"},
 		Failed: []BulkFailure{
-			{"superuser", &ArgumentError{"role [superuser] is reserved and cannot be modified."}},
+			{"superuser", errcode.ReservedRole.Wrap(&ArgumentError{"role [superuser] is reserved and cannot be modified."})},
 			{" ", invalidWith(account.CheckName("role", " ").Error())},
 		},
 	}
@@ -247,7 +248,7 @@ func TestRolesOfABulkRequestAreIndependent(t *testing.T) {
 	got, err = here.DeleteRoles(t.Context(), elastic, []string{"unknown", "new-2", "viewer", "new-1", "new-2"})
 	want = BulkResult{
 		Deleted: []string{"new-2", "new-1"}, NotFound: []string{"unknown"},
-		Failed: []BulkFailure{{"viewer", &ArgumentError{"role [viewer] is reserved and cannot be deleted"}}},
+		Failed: []BulkFailure{{"viewer", errcode.ReservedRole.Wrap(&ArgumentError{"role [viewer] is reserved and cannot be deleted"})}},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, %v; want %+v", got, err, want)

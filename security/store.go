@@ -8,6 +8,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/internal/errcode"
 	"jeton/internal/resource"
 	"jeton/internal/rolemapping"
 	"jeton/internal/servicelint"
@@ -138,8 +139,8 @@ func (g genericStore) checkName(name resource.Name) (faults []string) {
 }
 
 func (g genericStore) refusal(_ *change, code fsm.Code) error {
-	if f, has := g.uniqueField(); has && code == fsm.Exists {
-		return &ArgumentError{fmt.Sprintf("another %s has the same [%s]: change or delete that one first", g.kind.Noun(), f.Key)}
+	if f, has := g.uniqueField(); has && code == fsm.Exists { // a service's url is the only unique field
+		return errcode.DuplicateURL.Wrap(&ArgumentError{fmt.Sprintf("another %s has the same [%s]: change or delete that one first", g.kind.Noun(), f.Key)})
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/internal/errcode"
 	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/internal/reduction"
@@ -33,7 +34,7 @@ func (trustStore) put(ctx context.Context, c *change) (fsm.Conditional, error) {
 	}
 	issuer, there := state.Issuer(t.Issuer)
 	if !there {
-		return nil, &ArgumentError{"issuer [" + t.Issuer + "] does not exist; create it first, with `jeton issuer create`"}
+		return nil, errcode.UnknownIssuer.Wrap(&ArgumentError{"issuer [" + t.Issuer + "] does not exist; create it first, with `jeton issuer create`"})
 	}
 	faults, warnings := t.Check(c.name.Last(), stored.IssuerSource(issuer))
 	if c.warnings = warnings; faults != nil {

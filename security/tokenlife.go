@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/errcode"
 	"jeton/security/account"
 	"jeton/security/internal/lifetime"
 	"jeton/security/token"
@@ -139,7 +140,7 @@ func (s *Service) rotate(ctx context.Context, who Identity, record *fsm.ServiceT
 	if renewable {
 		renewal, err := lifetime.RenewalOf(now.UnixMilli(), expires)
 		if err != nil {
-			return CreatedToken{}, &ArgumentError{err.Error()}
+			return CreatedToken{}, errcode.ExpiryRequired.Wrap(&ArgumentError{err.Error()})
 		}
 		// The grace period ends before the first renewal, which would cut it short.
 		c.Lifetime, c.PreviousUntil = renewal.Lifetime, min(c.PreviousUntil, lifetime.Due(expires, renewal.Lifetime))

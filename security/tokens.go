@@ -15,6 +15,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/errcode"
 	"jeton/security/account"
 	"jeton/security/internal/lifetime"
 	"jeton/security/token"
@@ -93,7 +94,7 @@ func (s *Service) CreateServiceToken(ctx context.Context, who Identity, namespac
 	}
 	if o.Renewable {
 		if record.Renewal, err = lifetime.RenewalOf(record.Created, record.Expires); err != nil {
-			return CreatedToken{}, &ArgumentError{err.Error()}
+			return CreatedToken{}, errcode.ExpiryRequired.Wrap(&ArgumentError{err.Error()})
 		}
 	}
 	enrollment, issued := s.newEnrollment(who, bearer, o.EnrollWithin)

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"jeton/fsm"
+	"jeton/internal/errcode"
 	"jeton/internal/person"
 	"jeton/security/account"
 	"jeton/security/internal/listing"
@@ -82,7 +83,9 @@ func invalid(reasons ...string) error { return &ValidationError{reasons} }
 // checkUser validates everything except the password, and returns the metadata to store.
 func checkUser(u UserChange) (json.RawMessage, error) {
 	var reasons []string
+	code := errcode.Other
 	if _, reserved := account.LookupReservedUser(u.Username); reserved {
+		code = errcode.ReservedUser
 		reasons = append(reasons, "user ["+u.Username+"] is reserved and only the password can be changed")
 	} else if err := account.CheckName("user", u.Username); err != nil {
 		reasons = append(reasons, err.Error())
@@ -100,7 +103,7 @@ func checkUser(u UserChange) (json.RawMessage, error) {
 		reasons = append(reasons, reason)
 	}
 	if reasons != nil {
-		return nil, invalid(reasons...)
+		return nil, code.Wrap(invalid(reasons...))
 	}
 	return metadata, nil
 }
@@ -121,7 +124,7 @@ func (s *Service) DeleteUser(ctx context.Context, who Identity, name string) (fo
 		return false, err
 	}
 	if _, reserved := account.LookupReservedUser(name); reserved {
-		return false, &ArgumentError{"user [" + name + "] is reserved and cannot be deleted"}
+		return false, errcode.UndeletableUser.Wrap(&ArgumentError{"user [" + name + "] is reserved and cannot be deleted"})
 	}
 	if account.CheckName("user", name) != nil {
 		return false, nil // there is none

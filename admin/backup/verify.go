@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"jeton/internal/errcode"
 )
 
 // Verify checks that a backup is complete and unchanged, and returns its size and as much of
@@ -81,7 +83,7 @@ func readHeader(in *bufio.Reader) ([]byte, error) {
 	case strings.HasPrefix(first, "\xff\xfe"), strings.HasPrefix(first, "\xfe\xff"):
 		return nil, fmt.Errorf("%w; it is UTF-16 text: convert it to UTF-8 with LF line ends", ErrNoBackup)
 	case !strings.HasPrefix(first, headerName+" "):
-		return nil, ErrNoBackup
+		return nil, errcode.NotBackup.Wrap(ErrNoBackup)
 	case strings.HasSuffix(first, "\r\n"):
 		return nil, damaged("its line ends were changed to CRLF: convert them back to LF")
 	case err != nil:

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/errcode"
 	"jeton/internal/text/bytesize"
 	"jeton/internal/text/timevalue"
 )
@@ -251,7 +252,7 @@ func (s row) parse(text string) (value, error) {
 	most, _, _ := s.number(s.most)
 	switch {
 	case n < least:
-		return value{}, s.refuse(shown, ">= ["+s.least+"]")
+		return value{}, errcode.SettingTooLow.Wrap(s.refuse(shown, ">= ["+s.least+"]"))
 	case n > most:
 		return value{}, s.refuse(shown, "<= ["+s.most+"]")
 	case s.kind == timeSetting && n%int64(time.Millisecond) != 0:

@@ -61,6 +61,7 @@ paths:
       responses:
         "200":
           description: One result for each change, in the order of the request.
+          headers: {X-Jeton-Error: {description: "The codes of the first 100 invalid changes, by index: `0=reserved_role&2=other`.", schema: {type: string}}}
           schema: {type: object, required: [changes], properties: {changes: {type: array, items: {$ref: CheckedChange}}}}
   /_jeton/revocations/_confirm:
     post:

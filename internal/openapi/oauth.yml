@@ -93,7 +93,7 @@ components:
   responses:
     OAuthFailure:
       description: An error of RFC 6749. After `temporarily_unavailable`, nothing has changed, so try again.
-      headers: {WWW-Authenticate: {$ref: Challenge}, Retry-After: {$ref: RetryAfter}}
+      headers: {WWW-Authenticate: {$ref: Challenge}, Retry-After: {$ref: RetryAfter}, X-Jeton-Error: {$ref: ErrorCode}}
       schema: {$ref: OAuthError}
     GrantFailure:
       description: A refused grant has the form of RFC 6749, and any other error has the usual one.

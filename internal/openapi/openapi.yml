@@ -13,6 +13,9 @@ info:
     type `outcome_unknown_exception` means that the change may have happened, and its reason says how
     to find out. Once a revocation is acknowledged, no node accepts the credential.
 
+    Programs should read an error's code instead of its reason. The header `X-Jeton-Error` has the code and
+    its details, encoded like a query: `code=unknown_setting&setting=colour`. The OpenAPI document lists the codes.
+
     Later releases may add fields to responses, and `filter_path` removes even required ones. The
     schemas give one spelling of each request, although Jeton also accepts Elasticsearch's other ones,
     such as a string in place of a list, or `?force` for `?force=true`.
@@ -82,6 +85,15 @@ components:
     Pending: {description: "The services at which a revocation may not hold yet, such as `shop/catalog;until=1767225840000`, separated by commas. `*` stands for further ones.", schema: {type: string}}
     Warning: {description: "A sentence about the result, for example that a budget is 80% full, or that a node's latest uses are missing.", schema: {type: string}}
     Challenge: {description: "With a 401, the schemes that the node accepts, and why it refused a JWT.", schema: {type: string}}
+    ErrorCode:
+      description: >-
+        `code` is `duplicate_url`, `expiry_required`, `forbidden`, `not_backup`, `not_service_account`, `reserved_metadata`,
+        `reserved_namespace`, `reserved_role`, `reserved_user`, `setting_too_low`, `token_name_pattern`, `tokens_disabled`,
+        `undeletable_user`, `unknown_field`, `unknown_issuer`, `unknown_kind`, `unknown_parameter`, `unknown_privilege`,
+        `unknown_role_field`, `unknown_route`, `unknown_setting` or `other`. Later releases may add codes. `unknown_setting`
+        has the detail `setting`. `forbidden` has `caller`, and may have `roles`, `undefined_roles`, `privileges` and
+        `because`. The details are omitted if they exceed 2 KB, or if the reason was redacted.
+      schema: {type: string}
     RetryAfter: {description: "With a 503, the seconds to wait.", schema: {type: integer}}
 
   requestBodies:
@@ -94,7 +106,7 @@ components:
         404: there is no such record. 409: the change conflicts with the state, or needs every node
         to be upgraded. 412: a condition does not hold. 413: the body is too long. 500: the change
         may have happened. 503: nothing has happened, so try again.
-      headers: {WWW-Authenticate: {$ref: Challenge}, Retry-After: {$ref: RetryAfter}}
+      headers: {WWW-Authenticate: {$ref: Challenge}, Retry-After: {$ref: RetryAfter}, X-Jeton-Error: {$ref: ErrorCode}}
       schema: {$ref: Error}
     Stored: {description: The record is stored., headers: {X-Jeton-Warning: {$ref: Warning}}, schema: {$ref: Created}}
     Deleted: {description: The record is deleted., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}, schema: {$ref: Found}}

@@ -3,6 +3,8 @@ package account
 import (
 	"errors"
 	"math"
+
+	"jeton/internal/errcode"
 )
 
 // maxChecks bounds the privilege checks of one request.
@@ -101,7 +103,7 @@ func (q PrivilegesRequest) check() error {
 // error, in a has_privileges request it is not.
 func unknown(err error) error {
 	if e, ok := errors.AsType[*DescriptorError](err); ok {
-		return &DescriptorError{Reason: e.Reason, Argument: true}
+		return errcode.Of(err).Wrap(&DescriptorError{Reason: e.Reason, Argument: true})
 	}
 	return err
 }

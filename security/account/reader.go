@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"jeton/internal/errcode"
 	"jeton/internal/text/strictjson"
 )
 
@@ -112,7 +113,8 @@ func (r *reader) object(name string, known fields) error {
 }
 
 func (r *reader) unexpected(field, object string) error {
-	return malformed("%s. unexpected field [%s] in [%s]", r.what, clip(field), object)
+	err := malformed("%s. unexpected field [%s] in [%s]", r.what, clip(field), object)
+	return errcode.UnknownRoleField.Wrap(&errcode.FieldError{Err: err, Field: clip(field), Object: object})
 }
 
 // objects reads an array of objects, or null for none. of returns the fields of a new

@@ -3,6 +3,8 @@ package account
 import (
 	"slices"
 	"strings"
+
+	"jeton/internal/errcode"
 )
 
 // checkDescriptor validates a parsed role.
@@ -25,7 +27,7 @@ func checkDescriptor(d *Descriptor) error {
 	}
 	for key := range d.Metadata {
 		if strings.HasPrefix(key, "_") {
-			return invalid("role descriptor metadata keys may not start with [_]")
+			return errcode.ReservedMetadata.Wrap(invalid("role descriptor metadata keys may not start with [_]"))
 		}
 	}
 	return nil
@@ -34,9 +36,9 @@ func checkDescriptor(d *Descriptor) error {
 func checkClusterPrivileges(privileges []string) error {
 	for _, p := range privileges {
 		if clusterByName[p] == nil && !isActionPattern(clusterActions[:], p) {
-			return invalid("unknown cluster privilege [%s]. a privilege must be either one of the predefined cluster privilege "+
+			return errcode.UnknownPrivilege.Wrap(invalid("unknown cluster privilege [%s]. a privilege must be either one of the predefined cluster privilege "+
 				"names [%s] or a pattern over one of the available cluster actions",
-				clip(p), strings.Join(namesOf(clusterPrivileges[:]), ","))
+				clip(p), strings.Join(namesOf(clusterPrivileges[:]), ",")))
 		}
 	}
 	return nil

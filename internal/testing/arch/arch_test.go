@@ -469,6 +469,9 @@ var rules = []rule{
 		pkg: "internal/problem",
 	},
 	{
+		pkg: "internal/errcode",
+	},
+	{
 		pkg: "internal/text/wildcard",
 	},
 	{
@@ -583,9 +586,9 @@ func TestEchosMiddlewareAndRealIPAreNotUsed(t *testing.T) {
 
 func (r rule) allows(importPath string) bool {
 	if pkg, ok := strings.CutPrefix(importPath, module+"/"); ok {
-		// Every package that shows text to people needs safetext, the reasons and the problems, and every one that
+		// Every package that shows text to people needs safetext, the reasons and the codes, and every one that
 		// reaches outside needs the machine and its error numbers. The state does neither.
-		if pkg == "internal/text/safetext" || pkg == "internal/reason" || pkg == "internal/problem" || pkg == "internal/system/machine" || pkg == "internal/system/errno" {
+		if slices.Contains([]string{"internal/text/safetext", "internal/reason", "internal/errcode", "internal/problem", "internal/system/machine", "internal/system/errno"}, pkg) {
 			return r.pkg != "fsm"
 		}
 		return slices.ContainsFunc(r.ours, func(entry string) bool {
