@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
 )
 
 const configurationPath = "/_jeton/config"
@@ -60,7 +61,8 @@ func (c *Client) configuration(ctx context.Context, path string) (all Configurat
 
 // A CheckedChange says what would happen to one change.
 type CheckedChange struct {
-	Error        string          // why it would be refused; the other fields are then empty
+	Error        string          // why it would be refused; the fields after Code are then empty
+	Code         string          `json:"-"` // the [Error.Code] of Error; a node sends only the first 100 codes
 	Denied       string          // why the caller may not make it, although it is valid
 	Body         json.RawMessage // an issuer as it would be stored, with the defaults of its preset
 	Warnings     []string
@@ -79,7 +81,18 @@ func (r *checkedChanges) complete() bool { return r.Changes != nil }
 // CheckChanges says what would happen to up to 1,000 changes, made in this order, and changes
 // nothing. A Record without a Body is a deletion.
 func (c *Client) CheckChanges(ctx context.Context, changes []Record) ([]CheckedChange, error) {
+	r, err := c.open(ctx, http.MethodPost, configurationPath+"/_check", map[string][]Record{"changes": changes}, repeatable)
+	if err != nil {
+		return nil, err
+	}
 	var checked checkedChanges
-	err := c.call(ctx, http.MethodPost, configurationPath+"/_check", map[string][]Record{"changes": changes}, &checked, repeatable)
+	err = r.whole(&checked)
+	codes, _ := url.ParseQuery(r.Header.Get(errorHeader)) // malformed pairs are skipped
+	for i, change := range checked.Changes {
+		checked.Changes[i].Code = codes.Get(strconv.Itoa(i))
+		if len(codes) == 0 {
+			checked.Changes[i].Code, _ = codeOfOldNode(change.Error)
+		}
+	}
 	return checked.Changes, err
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 	"unicode"
 )
@@ -37,6 +38,9 @@ type Error struct {
 	Type   string // such as security_exception or invalid_client; may be empty
 	Reason string // for people
 
+	Code    string            // for programs, such as reserved_role; the OpenAPI document lists the codes; may be empty
+	Details map[string]string // the values that belong to Code, such as the missing privileges; may be empty
+
 	Response *http.Response // without its body and its request
 	Body     []byte         // the first megabyte of the response's body
 
@@ -56,6 +60,7 @@ func (e *Error) Error() string {
 func (e *Error) Unwrap() error { return e.kind }
 
 const (
+	errorHeader  = "X-Jeton-Error"
 	maxErrorBody = 1 << 20
 	checkFirst   = "the outcome is unknown: check whether the change was made before you repeat it"
 )
@@ -87,6 +92,7 @@ func readError(resp *http.Response, change bool) *Error {
 		}
 	}
 	e.Type, e.Reason = cause.Type, printable(cmp.Or(cause.Reason, "the server refused the request"))
+	e.Code, e.Details = errorCode(resp.Header, e.Reason)
 
 	// A node sends 503 only if it changed nothing. A proxy also sends it for a lost connection,
 	// possibly with JSON, but not in a node's form.
@@ -112,6 +118,21 @@ func readError(resp *http.Response, change bool) *Error {
 		e.kind = ErrInvalid
 	}
 	return e
+}
+
+// errorCode returns the code and the details of an error response.
+func errorCode(header http.Header, reason string) (code string, details map[string]string) {
+	values, _ := url.ParseQuery(header.Get(errorHeader)) // malformed pairs are skipped
+	if !values.Has("code") {
+		return codeOfOldNode(reason)
+	}
+	details = map[string]string{}
+	for name := range values {
+		details[name] = printable(values.Get(name))
+	}
+	code = details["code"]
+	delete(details, "code")
+	return code, details
 }
 
 // reworded replaces the reason if err is a response of this kind. It is for responses that, like

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -127,7 +126,7 @@ func (g *Guard) openSession(ctx context.Context, node *url.URL, b backoff) (*ses
 	ctx, cancel := context.WithTimeout(ctx, b.extend(exchangeTimeout))
 	defer cancel()
 	r, _, err := g.retryShed(ctx, node, leaseRequest{Name: g.options.Name, About: g.about(), Level: guardLevel, NoClock: g.options.Clock == nil})
-	if e := new(Error); errors.As(err, &e) && strings.HasPrefix(e.Reason, "no handler found") {
+	if e := new(Error); errors.As(err, &e) && e.Code == "unknown_route" {
 		return nil, fmt.Errorf("jeton: the node %s runs a release without guards: upgrade all nodes first", node)
 	}
 	if err != nil {

@@ -211,8 +211,8 @@ func (c *Client) UpdateRecord(ctx context.Context, kind Kind, name string, chang
 // another member of its cluster, runs an earlier release. Behind a load balancer, that node need not
 // be the one that gave the ETag.
 func refusesConditions(err error) bool {
-	return statusOf(err) == http.StatusConflict ||
-		statusOf(err) == http.StatusBadRequest && strings.Contains(err.Error(), "unrecognized parameter: [if_")
+	var e *Error
+	return errors.As(err, &e) && (e.Status == http.StatusConflict || e.Code == "unknown_parameter")
 }
 
 // readForUpdate returns a record's settings, or nil, and the condition that they are still the same.
