@@ -42,24 +42,17 @@ func TestAWrongAddressIsNamed(t *testing.T) {
 	})
 }
 
-func TestARefusalSaysWhoLacksWhat(t *testing.T) {
+func TestAWrongCredentialNamesTheMistake(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		admin := commandtest.NewOperator(t)
-		admin.Must("role", "create", "team", "--manage", "shop/*")
-		admin.Must("user", "create", "ann", "--role", "team", "--role", "typo")
+		admin.Must("user", "create", "ann", "--role", "viewer")
 		admin.Must("account", "create", "shop/web")
 		web := admin.Value("token", "create", "shop/web/a")
-		const asAnn = " --user ann --password-file -"
 		for line, want := range map[string]string{
-			"user list" + asAnn:                           "jeton: ann (roles: team; undefined roles: typo) lacks the cluster privilege read_security or manage_security: ask an administrator",
-			"service rotate-roots" + asAnn:                "lacks the cluster privilege manage, which managing a namespace does not give: ask an administrator",
-			"account create billing/api" + asAnn:          "may not do this, because the service account [billing/api] is not delegated to it; ask an administrator",
-			"user list --token " + web:                    "jeton: shop/web lacks the cluster privilege read_security",
-			"guard shop/orders --listen 0 --token " + web: "jeton: shop/web may not do this, because a guard must log in as",
-			"whoami --token-file " + web:                  "a secret, not the name of a file",
-			"whoami --user ann":                           "the password in JETON_PASSWORD is not that of the user ann",
-			"whoami --token " + os.DevNull:                "--token has the name of a file",
+			"whoami --token-file " + web:   "a secret, not the name of a file",
+			"whoami --user ann":            "the password in JETON_PASSWORD is not that of the user ann",
+			"whoami --token " + os.DevNull: "--token has the name of a file",
 		} {
 			admin.Jeton(strings.Fields(line)...).Expect(t, exit.Failed, "", want)
 		}

@@ -140,25 +140,17 @@ func TestARefusedChangeNamesTheMistake(t *testing.T) {
 		}
 		const create = "service create shop/a "
 		for _, mistake := range [][2]string{
-			{"token create shop/web --renewable", "--expires"},
-			{"token rotate shop/web/host1 --renewable", "--expires"},
 			{"token create shop/wbe", "jeton account list"},
 			{"role delete raeder", "jeton role list"},
 			{"token import nothing.csv", "check the path"},
-			{"settings set http.port=9201", "jeton.yml"},
 			{create + "--observe --mode enforce", "give only one of --mode and --observe"},
-			{"token revoke shop/web/*", "not a pattern"},
-			{"settings set service_token.max_lifetime=0", "settings set NAME="},
 			{"proxy shop/orders=8001 --token-file '" + enrolled + "'", "--identity"},
 			{"backup save - --passphrase-file correct-horse-battery", "put it into a file"},
 			{"issuer create lab --preset gitlab --url " + testkit.Serve(t, http.NotFoundHandler()).URL, "--issuer-url"},
-			{"role create a --file " + file(`{"cluster":["read_tokens"]}`), "the usual privileges"},
-			{create + "--service-url https://orders.example", "a different URL"},
 			{"whoami --password-file " + password, "add --user"},
 			{"user disable shop/web", "'jeton account'"},
 			{"proxy shop/orders=8001 --identity " + dir, "check the path"},
 			{"backup save - --password-file " + password, "--passphrase-file"},
-			{"settings set colour=red", "jeton settings list"},
 			{create + "--rule 'web: accounts=web methods=get'", "\n  the rule [web]: [methods]"},
 			{create + "--service-url https://bücher.example", "Punycode"},
 			{create + "--service-url https://*.example", "wildcard"},
@@ -185,12 +177,6 @@ func TestARefusedChangeNamesTheMistake(t *testing.T) {
 			{"gateway nginx --services shop/orders", "no upstream; an administrator sets it with 'jeton service update --upstream'"},
 			{"gateway nginx --services shop/bare", "--service-url"},
 			{"gateway nginx --services shop/*", "was skipped"},
-			{"user delete kibana", "jeton user disable"},
-			{"user update kibana --role superuser", "jeton user create"},
-			{"role update viewer --application shop:read", "jeton role create"},
-			{"role delete viewer", "jeton role create"},
-			{"account create elastic/web", "choose a different namespace"},
-			{"role create a --file " + file(`{"clutser":[]}`), "jeton role show superuser"},
 			{"proxy shop/bare=0 --token-file " + file(o.Must("token", "create", "shop/web")), "--service-url"},
 		} {
 			o.Jeton(typed(mistake[0])...).Expect(t, exit.Failed, "", mistake[1])

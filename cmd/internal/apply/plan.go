@@ -163,7 +163,7 @@ func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 		}
 		switch owner, listed := w.records[id.parent()]; {
 		case (prune || owner.listsTrusts) && owner.blankTrusts:
-			p.problems = append(p.problems, Problem{owner.at, "account " + id.account() + ": a value is missing, and the account has trusts; list them, or write `trusts: {}` to delete them"})
+			p.problems = append(p.problems, Problem{At: owner.at, Text: "account " + id.account() + ": a value is missing, and the account has trusts; list them, or write `trusts: {}` to delete them"})
 		case prune || owner.listsTrusts:
 			p.Steps = append(p.Steps, Step{Action: Delete, ID: id, Before: have.Body, ETag: have.ETag})
 		case listed:
@@ -234,7 +234,7 @@ func same(kind Kind, a, b json.RawMessage) bool {
 }
 
 func (p *Plan) warn(at Position, format string, args ...any) {
-	p.Warnings = append(p.Warnings, Problem{at, fmt.Sprintf(format, args...)}.String())
+	p.Warnings = append(p.Warnings, Problem{At: at, Text: fmt.Sprintf(format, args...)}.String())
 }
 
 // phase orders the steps. Those of one phase do not depend on each other. A record is created

@@ -8,6 +8,7 @@ import (
 	"maps"
 
 	"jeton/client"
+	"jeton/internal/errcode"
 	"jeton/security/trust"
 )
 
@@ -130,9 +131,9 @@ func (p *Plan) annotate(w *Wanted, checked map[ID]client.CheckedChange, o Option
 		}
 		switch {
 		case result.Error != "" && s.Action == Delete:
-			problems = append(problems, Problem{w.records[ID{Account, s.account()}].at, fmt.Sprintf("%s cannot be deleted: %s", s.ID, result.Error)})
+			problems = append(problems, Problem{At: w.records[ID{Account, s.account()}].at, Text: fmt.Sprintf("%s cannot be deleted: %s", s.ID, result.Error), Code: errcode.Code(result.Code)})
 		case result.Error != "":
-			problems = append(problems, Problem{want.about(result.Error), fmt.Sprintf("%s: %s", s.ID, result.Error)})
+			problems = append(problems, Problem{At: want.about(result.Error), Text: fmt.Sprintf("%s: %s", s.ID, result.Error), Code: errcode.Code(result.Code)})
 		case s.Action == Delete && s.ID == ID{Account, p.caller} && !o.CompareOnly:
 			problems = append(problems, Problem{Text: fmt.Sprintf("--prune would delete %s, which you are signed in as: add it to the files", s.ID)})
 		}

@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"jeton/internal/errcode"
 	"jeton/internal/resource"
 	"jeton/internal/system/localfile"
 	"jeton/internal/text/yamltext"
@@ -51,7 +52,7 @@ func Read(files []File) (*Wanted, error) {
 	}
 	for _, f := range files {
 		if before := len(r.problems); !r.read(f) && len(r.problems) == before {
-			r.empty = append(r.empty, Problem{Position{File: f.Name}, "the file is empty; if that is intended, write `accounts: {}`"})
+			r.empty = append(r.empty, Problem{At: Position{File: f.Name}, Text: "the file is empty; if that is intended, write `accounts: {}`"})
 		}
 		if r.stopped {
 			return &Wanted{}, r.problems.err()
@@ -85,7 +86,7 @@ type reader struct {
 // stop reports the last error.
 func (r *reader) stop(line int, text string) {
 	if !r.stopped {
-		r.stopped, r.problems = true, append(r.problems, Problem{Position{r.file, line}, text})
+		r.stopped, r.problems = true, append(r.problems, Problem{At: Position{r.file, line}, Text: text})
 	}
 }
 
@@ -93,7 +94,9 @@ func (r *reader) fail(n *yaml.Node, format string, args ...any) {
 	r.failAt(n.Line, fmt.Sprintf(format, args...))
 }
 
-func (r *reader) failAt(line int, text string) {
+func (r *reader) failAt(line int, text string) { r.failWithCode(line, text, "") }
+
+func (r *reader) failWithCode(line int, text string, code errcode.Code) {
 	if len(r.problems) >= maxProblems {
 		r.stop(0, "reading stopped here, because there are too many errors")
 	}
@@ -103,7 +106,7 @@ func (r *reader) failAt(line int, text string) {
 	if r.current != (ID{}) {
 		r.malformed[r.current], text = true, fmt.Sprintf("%.300s: %s", r.current, text)
 	}
-	r.problems = append(r.problems, Problem{Position{r.file, line}, text})
+	r.problems = append(r.problems, Problem{At: Position{r.file, line}, Text: text, Code: code})
 }
 
 // read reads a file, and reports whether it has content.
@@ -145,7 +148,7 @@ func (r *reader) document(n *yaml.Node) (content bool) {
 		}
 		content = content || !yamltext.IsNull(section)
 		if rowOf(kind).Prunable() && yamltext.IsNull(section) {
-			r.blankSections = append(r.blankSections, Problem{Position{r.file, key.Line}, fmt.Sprintf("%s has no value; if that is intended, write `%[1]s: {}`", key.Value)})
+			r.blankSections = append(r.blankSections, Problem{At: Position{r.file, key.Line}, Text: fmt.Sprintf("%s has no value; if that is intended, write `%[1]s: {}`", key.Value)})
 		} else if rowOf(kind).Pruned {
 			r.pruned = append(r.pruned, kind)
 		}
@@ -235,8 +238,6 @@ var roleKeys = map[string][]string{
 	"remote_cluster": {"clusters", "privileges"},
 }
 
-var unexpectedField = regexp.MustCompile(`unexpected field \[(.*)\] in \[(\w+)\]`)
-
 // role returns the role as the cluster stores it. It reports each field's error, where the
 // parser would stop at the first.
 func (r *reader) role(name, n *yaml.Node) json.RawMessage {
@@ -263,12 +264,12 @@ func (r *reader) role(name, n *yaml.Node) json.RawMessage {
 func (r *reader) roleError(e *rolefile.Error, n *yaml.Node) {
 	text := e.Err.Error()
 	line := lineAbout(text, n, e.Line)
-	if match := unexpectedField.FindStringSubmatch(text); match != nil && roleKeys[match[2]] != nil {
-		r.unknown(&yaml.Node{Value: match[1], Line: line}, nil, roleKeys[match[2]])
+	if refused, ok := errors.AsType[*errcode.FieldError](e); ok && roleKeys[refused.Object] != nil {
+		r.unknown(&yaml.Node{Value: refused.Field, Line: line}, nil, roleKeys[refused.Object])
 	} else if errors.Is(e, rolefile.ErrReserved) {
 		r.failAt(e.Line, "it is built in and cannot be changed: choose another name")
 	} else {
-		r.failAt(line, "it "+text)
+		r.failWithCode(line, "it "+text, errcode.Of(e))
 	}
 }
 

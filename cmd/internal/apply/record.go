@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"jeton/internal/errcode"
 	"jeton/internal/text/safetext"
 )
 
@@ -84,6 +85,7 @@ func (p Position) String() string {
 type Problem struct {
 	At   Position // zero if it is about something that the files do not have
 	Text string
+	Code errcode.Code // may be empty
 }
 
 func (p Problem) String() string {
@@ -105,6 +107,11 @@ func (ps Problems) Error() string {
 		lines[i] = p.String()
 	}
 	return "nothing was changed, because of " + count(len(ps), "error") + ":" + list(lines)
+}
+
+// Is reports whether target is the code of any problem.
+func (ps Problems) Is(target error) bool {
+	return slices.ContainsFunc(ps, func(p Problem) bool { return target == p.Code })
 }
 
 // err returns the problems in the order of the files, or nil.

@@ -28,13 +28,13 @@ func doubtsIn(skipped []string, records map[string]bool) (doubts Problems) {
 			data, _ := localfile.Read(path)
 			text, notText := localfile.DecodeLeniently(data)
 			if path == root && isUnreadableConfiguration(filepath.Base(path), text, notText != nil) {
-				doubts = append(doubts, Problem{Position{File: path}, "the file is named like configuration, but its content is not, " +
+				doubts = append(doubts, Problem{At: Position{File: path}, Text: "the file is named like configuration, but its content is not, " +
 					"so --prune may delete the accounts that it should have; repair it, or move it out of the directory"})
 				return nil
 			}
 			for _, key := range nameKey.FindAllStringSubmatch(strings.ReplaceAll(text, `\/`, "/"), maxRecords) {
 				if records[key[1]] {
-					doubts = append(doubts, Problem{Position{File: path}, "the file is not read, but it names " + key[1] +
+					doubts = append(doubts, Problem{At: Position{File: path}, Text: "the file is not read, but it names " + key[1] +
 						", which --prune would delete; name the file with -f, or move it out of the directory"})
 					break
 				}
@@ -73,7 +73,7 @@ func (w *Wanted) checkPruning(p *Plan, found Found) error {
 	}
 	doubts := append(doubtsIn(found.skipped, records), w.blankSections...)
 	for _, dir := range found.empty {
-		doubts = append(doubts, Problem{Position{File: dir}, "the directory is empty, so --prune may delete the " + section + " that it should have; fill it or remove it"})
+		doubts = append(doubts, Problem{At: Position{File: dir}, Text: "the directory is empty, so --prune may delete the " + section + " that it should have; fill it or remove it"})
 	}
 	return doubts.err()
 }

@@ -155,8 +155,8 @@ func (e *explainedError) Unwrap() error { return e.cause }
 
 // refusal is the error for a response, which may come from a proxy.
 func (at Place) refusal(e *jetonclient.Error) error {
-	reason, location := Denial(Visible(e.Reason)), e.Response.Header.Get("Location")
-	invalid, isInvalid := strings.CutPrefix(reason, "Validation Failed: 1: ")
+	reason, location := Visible(Denial(e)), e.Response.Header.Get("Location")
+	invalid, isInvalid := strings.CutPrefix(reason, "Validation Failed: 1: ") // Elasticsearch's encoding of a list
 	switch advice := at.tooOld(e); {
 	case advice != "" && at.node.Path != "":
 		reason = fmt.Sprintf("%s does not know this request: %s; %s", at, at.addressAdvice(), UpgradeAdvice)

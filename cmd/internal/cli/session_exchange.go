@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	jetonclient "jeton/client"
+	"jeton/internal/errcode"
 	"jeton/internal/text/shell"
 )
 
@@ -61,12 +62,11 @@ func (p *Program) CheckedSession(ctx context.Context, c *Client) (Session, error
 
 // ExplainedExchange is c.Explained for a request with the session.
 func (p *Program) ExplainedExchange(c *Client, err error) error {
-	refused, responded := errors.AsType[*jetonclient.Error](err)
 	explained, done := errors.AsType[*explainedError](err)
 	switch {
 	case done: // without the words that package client puts before the error of a Source
 		return explained
-	case responded && strings.HasPrefix(refused.Reason, "only service accounts get access tokens"):
+	case HasCode(err, errcode.NotServiceAccount):
 		return errors.New("people cannot call services yet, because the cluster runs an earlier release: upgrade all of its nodes")
 	case errors.Is(err, jetonclient.ErrUnauthenticated):
 		return p.NeedsSignIn(c, fmt.Sprintf("your sign-in to %s has ended, or you were disabled or have lost your last role", c.Base()))

@@ -41,7 +41,7 @@ func failureText(err error) string {
 	if set := exclusiveFlags.FindStringSubmatch(err.Error()); set != nil {
 		return "give only one of --" + strings.ReplaceAll(set[1], " ", " and --")
 	}
-	return err.Error() + systemAdvice(err) + nextStep(err.Error())
+	return err.Error() + systemAdvice(err) + nextStep(err)
 }
 
 // missingArgument names the first argument of the usage line. No command needs more than one.

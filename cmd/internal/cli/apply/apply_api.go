@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/apply"
 	"jeton/cmd/internal/cli"
+	"jeton/internal/errcode"
 	"jeton/internal/resource"
 )
 
@@ -35,7 +35,7 @@ func (a configAPI) Check(ctx context.Context, changes []jetonclient.Record) ([]j
 	checked, err := a.client.API.CheckChanges(ctx, changes)
 	for i, change := range checked {
 		// The files have only the fields and kinds that this release knows.
-		if strings.Contains(change.Error, "] unknown field [") || strings.HasPrefix(change.Error, "a change must put ") {
+		if code := errcode.Code(change.Code); code == errcode.UnknownField || code == errcode.UnknownKind {
 			checked[i].Error += "; " + cli.UpgradeAdvice
 		}
 	}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,7 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/internal/errcode"
 	"jeton/node/settings"
 )
 
@@ -87,7 +90,7 @@ The settings of one node are in its jeton.yml instead.`,
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		set, err := c.API.ChangeSettings(ctx, values)
 		if err != nil {
-			return explainUnknownSetting(c, c.Explained(err), values)
+			return explainUnknownSetting(c, c.Explained(err))
 		}
 		for _, name := range slices.Sorted(maps.Keys(values)) {
 			if lost := weakSettings[name+"="+values[name]]; lost != "" {
@@ -100,15 +103,13 @@ The settings of one node are in its jeton.yml instead.`,
 }
 
 // explainUnknownSetting says where to find a setting that the cluster does not have. It returns other errors unchanged.
-func explainUnknownSetting(c *cli.Client, err error, values map[string]string) error {
-	for name := range values {
-		if !strings.Contains(err.Error(), "["+name+"], not recognized") {
-			continue
-		}
-		if settings.Exists(name) {
-			return fmt.Errorf("%s is a setting of each node, so nothing was changed; set it in the node's jeton.yml, and restart the node", name)
-		}
-		return fmt.Errorf("%w\na node's settings are in its jeton.yml; list the cluster's with: %s", err, c.Command("jeton settings list", ""))
+func explainUnknownSetting(c *cli.Client, err error) error {
+	refused, responded := errors.AsType[*jetonclient.Error](err)
+	if !responded || !cli.HasCode(refused, errcode.UnknownSetting) {
+		return err
 	}
-	return err
+	if name := refused.Details["setting"]; settings.Exists(name) {
+		return fmt.Errorf("%s is a setting of each node, so nothing was changed; set it in the node's jeton.yml, and restart the node", name)
+	}
+	return fmt.Errorf("%w\na node's settings are in its jeton.yml; list the cluster's with: %s", err, c.Command("jeton settings list", ""))
 }

@@ -130,7 +130,7 @@ func (o options) refusal(err error) error {
 		case errors.Is(one, client.ErrUnauthenticated):
 			return fmt.Errorf("the cluster does not accept the guard's credential: %s; for a JWT, see 'jeton trust explain'; if a token has expired, 'jeton status' names the command that repairs it; for a new token, %s", e.Reason, o.tokenAdvice())
 		case errors.Is(one, client.ErrForbidden):
-			return fmt.Errorf("%s; check the service's name, or else %s", cli.Denial(e.Reason), o.tokenAdvice())
+			return fmt.Errorf("%s; check the service's name, or else %s", cli.Denial(e), o.tokenAdvice())
 		case errors.Is(one, client.ErrNotFound):
 			return fmt.Errorf("the service %s does not exist; create it with 'jeton service create'", o.service)
 		}

@@ -11,6 +11,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/apply"
+	"jeton/internal/errcode"
 	"jeton/internal/system/localfile"
 )
 
@@ -39,7 +40,7 @@ func applyDevFiles(ctx context.Context, p *cli.Program, files apply.Files) error
 	switch err := files.Apply(ctx, p, c); {
 	case cli.IsStatus(err, http.StatusUnauthorized):
 		return fmt.Errorf("%w; set ELASTIC_PASSWORD to the password that the user elastic has in the cluster of --data", err)
-	case err != nil && strings.Contains(err.Error(), "does not exist; create it first"):
+	case cli.HasCode(err, errcode.UnknownIssuer):
 		return fmt.Errorf("%w\nA dev cluster starts empty: add the file that defines it with another -f", err)
 	case err != nil:
 		return err

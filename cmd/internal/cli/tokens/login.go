@@ -14,6 +14,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/signin"
+	"jeton/internal/errcode"
 	jetontoken "jeton/security/token"
 )
 
@@ -113,7 +114,7 @@ names another.`,
 		default:
 			return signin.Login(cmd.Context(), p, o.cluster, o.noBrowser, output)
 		}
-		if refused, ok := errors.AsType[*jetonclient.Error](err); ok && strings.Contains(refused.Reason, "security tokens are not enabled") {
+		if cli.HasCode(err, errcode.TokensDisabled) {
 			return fmt.Errorf("%w; an administrator must set xpack.security.authc.token.enabled: true on every node", err)
 		}
 		if err != nil {

@@ -3,7 +3,6 @@ package tokens
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -11,6 +10,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/identity"
+	"jeton/internal/errcode"
 	"jeton/internal/fleet"
 )
 
@@ -38,7 +38,7 @@ func (e *enrollFlags) issue(ctx context.Context, c *cli.Client, request func(wit
 	case !e.wanted && e.within != "":
 		return token, cli.UsageErrorf("--enroll-within needs --enroll")
 	case !e.wanted:
-		if token, err = request(0); err != nil && strings.Contains(err.Error(), "a renewable token must expire") {
+		if token, err = request(0); cli.HasCode(err, errcode.ExpiryRequired) {
 			err = errors.New("a renewable token must expire: add --expires with the lifetime of each secret, such as --expires 30d")
 		}
 		return token, err
