@@ -91,7 +91,7 @@ check: ## everything that must hold before a change lands, with times and skippe
 	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" INSTALLED="$(INSTALLED)" sh tools/lint/check.sh "$(STEPS)" SHORT=-short PLATFORMS=windows/amd64 RACED="$(CONCURRENT)"
 
 generate: ## write the client's types and the generated documents again
-	$(GO) test ./internal/resource ./internal/system/dnscache ./internal/system/localfile ./httpapi/response ./internal/openapi ./internal/gateway ./cmd/internal/cli -update
+	$(GO) test ./internal/resource ./internal/system/dnscache ./internal/system/localfile ./httpapi/response ./internal/openapi ./internal/gateway -update
 	$(GO) test ./cmd/integration/cli -run TestTheReferenceShowsTheHelp -update
 	cd test && $(GO) test ./gateways -run TestTheManualShowsTheTable -update
 

@@ -11,12 +11,11 @@ import (
 	"time"
 )
 
-// Client.Transport and jeton proxy share this file.
-
-var errNeedsHTTPS = errors.New("the service has tls: auto, so it gets no token over http")
+// ErrNeedsHTTPS means that a request was not sent, because it uses http and its service has tls: auto.
+var ErrNeedsHTTPS = errors.New("the service has tls: auto, so it gets no token over http")
 
 // A destination is a service's url and root, with the connections that this root has verified. It is stored
-// separately from grants, so that an older token cannot bring back an older root.
+// separately from tokens, so that an older token cannot bring back an older root.
 type destination struct {
 	url  *url.URL // nil until a login has named it
 	root string   // PEM; empty without tls: auto
@@ -49,7 +48,7 @@ func (s *tokenSource) learn(serviceURL, root string) error {
 // A pool is retired when a certificate in it expires, because a busy connection would never be verified again.
 func (d *destination) transport(scheme string, newPool func(*tls.Config) (http.RoundTripper, error)) (_ http.RoundTripper, err error) {
 	if scheme != "https" {
-		return nil, fmt.Errorf("%w: call it with https, as in its url %s", errNeedsHTTPS, d.url)
+		return nil, fmt.Errorf("%w: call it with https, as in its url %s", ErrNeedsHTTPS, d.url)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -12,8 +12,6 @@ import (
 	"time"
 )
 
-// Client.Transport and jeton proxy share this file.
-
 // Each login that looks for a service's new url or root uses up an access token. Failed verifications cause
 // lookUpBurst logins at once, and then one in each lookUpEvery.
 const lookUpBurst, lookUpEvery = 10, 30 * time.Second
@@ -62,7 +60,7 @@ func (d *destination) mayBeOutdated(err error) bool {
 	}
 	var plain tls.RecordHeaderError // it has a Conn only at the start of a handshake
 	unverified := errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, &plain) && plain.Conn != nil
-	return unverified && failedOperation(err) != "proxyconnect" || errors.Is(err, errNeedsHTTPS)
+	return unverified && failedOperation(err) != "proxyconnect" || errors.Is(err, ErrNeedsHTTPS)
 }
 
 // issuerOf returns the issuer's common name in a certificate that has failed its verification, or "".
@@ -89,7 +87,7 @@ func (d *destination) explain(err error) error {
 		return fmt.Errorf("%w; the guard may have no valid certificate, so check its log and 'jeton status'", err)
 	case d.root != "" && failedOperation(err) == "proxyconnect":
 		return fmt.Errorf("%w; a service with tls: auto needs an http:// forward proxy, or its host in NO_PROXY", err)
-	case !d.mayBeOutdated(err), errors.Is(err, errNeedsHTTPS):
+	case !d.mayBeOutdated(err), errors.Is(err, ErrNeedsHTTPS):
 		return err
 	case d.root == "":
 		return fmt.Errorf("the guard runs with --tls auto, so the service needs a rule for this caller, and 'jeton service update --tls auto' by an administrator: %w", err)

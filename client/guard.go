@@ -247,7 +247,7 @@ func (g *Guard) finish(o *openRequest) {
 func (g *Guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	g.step(func(instant) { g.state.rejected(err) })
 	if !isRefusal(err) { // unlike after a 503 of the service, the caller can safely repeat the request
-		w.Header().Set("X-Jeton-Undecided", "true")
+		w.Header().Set(undecidedHeader, "true")
 	}
 	g.nameMetadata(err)
 	g.checker.refuse(w, r, err)

@@ -171,7 +171,7 @@ func (w *abortableWriter) WriteHeader(status int) {
 // mark sets the headers by which a caller decides whether to repeat a request. Only the Guard may set them.
 func (w *abortableWriter) mark(status int) {
 	h := w.ResponseWriter.Header()
-	delete(h, "X-Jeton-Undecided")
+	delete(h, undecidedHeader)
 	switch {
 	case status != http.StatusUnauthorized:
 		delete(h, passedHeader)

@@ -57,7 +57,7 @@ type AccessToken struct {
 	// token only to a server that this root verifies for the host of ServiceURL, as [Client.Transport] does.
 	ServiceRoot string
 
-	secret uint64 // see noting; only a Transport sets it
+	secret uint64 // see noting; only a tokenSource sets it
 }
 
 type accessTokenResponse struct {

@@ -11,8 +11,6 @@ import (
 	"time"
 )
 
-// Client.Transport and jeton proxy share this file. Each of their packages defines grant, sameSetup and isOutage.
-
 const (
 	// After failed logins, the pause grows from minPause to maxPause, or to urgentPause in an outage.
 	minPause, maxPause = time.Second, time.Minute
@@ -30,6 +28,9 @@ const (
 // guard has accepted the token, and different if only a public path or mode observe has let the request pass.
 const passedHeader, passedAdmitted = "X-Jeton-Passed", "admitted"
 
+// undecidedHeader marks the 503 of a guard that cannot decide about a token.
+const undecidedHeader = "X-Jeton-Undecided"
+
 // refusesToken reports whether a response is a 401 that a new token might avoid.
 func refusesToken(resp *http.Response) bool {
 	return resp.StatusCode == http.StatusUnauthorized && resp.Header.Get(passedHeader) != passedAdmitted
@@ -37,16 +38,16 @@ func refusesToken(resp *http.Response) bool {
 
 // A tokenSource keeps an access token for one service, and decides which token each request carries.
 type tokenSource struct {
-	login func(context.Context) (*grant, error) // must set its own timeout, and outlast its context
+	login func(context.Context) (*AccessToken, error) // must set its own timeout, and outlast its context
 	// outlast, if set, is login for a token that lives for twice the service's outage time.
-	outlast func(context.Context) (*grant, error)
+	outlast func(context.Context) (*AccessToken, error)
 	now     func() time.Time
 	log     *slog.Logger
 	// onDemand is set if only requests start logins, and their callers can handle a login's error.
 	onDemand bool
 
 	// admitted is the last token that the service has accepted, and earlier the one before.
-	admitted, earlier atomic.Pointer[grant]
+	admitted, earlier atomic.Pointer[AccessToken]
 	// destination is from the latest login that named a url. It is nil if the tokens are not confined to a service.
 	destination atomic.Pointer[destination]
 
@@ -62,8 +63,8 @@ type tokenSource struct {
 
 // loginState is the result of a tokenSource's logins.
 type loginState struct {
-	latest   *grant        // nil before the first
-	fallback *grant        // if set, requests send it instead of latest
+	latest   *AccessToken  // nil before the first
+	fallback *AccessToken  // if set, requests send it instead of latest
 	err      error         // of the last login
 	running  chan struct{} // closed when the login in progress ends; nil without one
 	began    time.Time     // of the login in progress
@@ -77,6 +78,13 @@ func (st loginState) usable(now time.Time) bool {
 
 // wallClock returns a time without a monotonic reading, which would stand still while the machine sleeps.
 func wallClock() time.Time { return time.Now().Round(0) }
+
+// current returns the state without starting a login.
+func (s *tokenSource) current() loginState {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.loginState
+}
 
 // poll starts a login in the background if one is due.
 func (s *tokenSource) poll(ctx context.Context, urgent bool) loginState {
@@ -107,7 +115,7 @@ func (s *tokenSource) poll(ctx context.Context, urgent bool) loginState {
 }
 
 // keepable returns the latest token, or nil if that needs a successor.
-func (s *tokenSource) keepable() *grant {
+func (s *tokenSource) keepable() *AccessToken {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.now().Before(s.keepUntil) {
@@ -117,11 +125,11 @@ func (s *tokenSource) keepable() *grant {
 }
 
 // next logs in, and returns the token to use from now on. That is the same one after a recheck without news.
-func (s *tokenSource) next(ctx context.Context) (*grant, error) {
+func (s *tokenSource) next(ctx context.Context) (*AccessToken, error) {
 	mayOutlast := s.outlast != nil && !s.now().Before(s.nextOutlast)
 	if !mayOutlast || s.keepable() != nil {
 		g, err := s.login(ctx)
-		if kept := s.keepable(); err == nil && kept != nil && s.outlast != nil && sameSetup(kept, g) {
+		if kept := s.keepable(); err == nil && kept != nil && s.outlast != nil && s.sameSetup(kept, g) {
 			return kept, nil
 		}
 		if err != nil || !mayOutlast {
@@ -139,10 +147,36 @@ func (s *tokenSource) next(ctx context.Context) (*grant, error) {
 	return g, err
 }
 
+// sameSetup reports whether two tokens come from the same secret, and are sent in the same way.
+// A proxy also replaces its token when the service's url changes.
+func (s *tokenSource) sameSetup(a, b *AccessToken) bool {
+	return a.secret == b.secret && a.TokenHeader == b.TokenHeader && (s.onDemand || a.ServiceURL == b.ServiceURL)
+}
+
+// setLogin makes s get its tokens by calling getToken with l.
+func (s *tokenSource) setLogin(l Login, getToken func(context.Context, Login) (AccessToken, error)) {
+	login := func(outlast bool) func(context.Context) (*AccessToken, error) {
+		return detached(func(ctx context.Context) (AccessToken, error) {
+			l, secret := l, uint64(0)
+			l.Outlast, l.Token = outlast, noting(l.Token, &secret)
+			token, err := getToken(ctx, l)
+			token.secret = secret
+			if err == nil && l.Service != "" {
+				err = s.learn(token.ServiceURL, token.ServiceRoot)
+			}
+			return token, err
+		})
+	}
+	s.login = login(false)
+	if l.Service != "" {
+		s.outlast = login(true)
+	}
+}
+
 var secretSeed = maphash.MakeSeed()
 
 // noting returns a source that stores a digest of each secret that it reads, or nil for nil.
-func noting[Secret ~string](read func(context.Context) (Secret, error), digest *uint64) func(context.Context) (Secret, error) {
+func noting(read Source, digest *uint64) Source {
 	if read == nil {
 		return nil
 	}
@@ -187,7 +221,7 @@ func (s *tokenSource) renew(ctx context.Context) {
 
 // token returns a valid access token, or in an outage the last one. It waits for a login only if there is none,
 // and briefly for an overdue one. An impatient caller gets the expired token after a second, because the nodes may hang.
-func (s *tokenSource) token(ctx context.Context, impatient bool) (*grant, error) {
+func (s *tokenSource) token(ctx context.Context, impatient bool) (*AccessToken, error) {
 	st := s.poll(ctx, false)
 	if st.usable(s.now()) {
 		if st.overdue {
@@ -208,7 +242,7 @@ func (s *tokenSource) token(ctx context.Context, impatient bool) (*grant, error)
 }
 
 // await returns the result of the login in progress, or else of the last one. At giveUp it returns the old token.
-func (s *tokenSource) await(ctx context.Context, st loginState, giveUp <-chan time.Time) (*grant, error) {
+func (s *tokenSource) await(ctx context.Context, st loginState, giveUp <-chan time.Time) (*AccessToken, error) {
 	if st.running != nil {
 		select {
 		case <-st.running:
@@ -217,9 +251,7 @@ func (s *tokenSource) await(ctx context.Context, st loginState, giveUp <-chan ti
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
-		s.mu.Lock()
-		st = s.loginState
-		s.mu.Unlock()
+		st = s.current()
 	}
 	if st.err == nil || st.latest != nil && isOutage(st.err) {
 		return cmp.Or(st.fallback, st.latest), nil
@@ -229,8 +261,8 @@ func (s *tokenSource) await(ctx context.Context, st loginState, giveUp <-chan ti
 
 // roundTrip sends a request with the token g. If the request is repeatable, it tries a different token after
 // a guard could not decide about the first, and after a 401 that is not marked as the service's own.
-func (s *tokenSource) roundTrip(ctx context.Context, g *grant, repeatable bool, send func(*grant) (*http.Response, error)) (resp *http.Response, err error) {
-	try := func(with *grant) {
+func (s *tokenSource) roundTrip(ctx context.Context, g *AccessToken, repeatable bool, send func(*AccessToken) (*http.Response, error)) (resp *http.Response, err error) {
+	try := func(with *AccessToken) {
 		if resp != nil {
 			if with == g || !repeatable {
 				return
@@ -244,7 +276,7 @@ func (s *tokenSource) roundTrip(ctx context.Context, g *grant, repeatable bool, 
 		}
 	}
 	try(g)
-	if err == nil && resp.StatusCode == http.StatusServiceUnavailable && resp.Header["X-Jeton-Undecided"] != nil {
+	if err == nil && resp.StatusCode == http.StatusServiceUnavailable && resp.Header[undecidedHeader] != nil {
 		try(s.fallBack(g))
 	}
 	if err == nil && refusesToken(resp) {
@@ -262,7 +294,7 @@ func (s *tokenSource) roundTrip(ctx context.Context, g *grant, repeatable bool, 
 
 // replace returns the successor of a token that the service has refused, or the same one if there is none.
 // Only a patient caller waits for a slow login.
-func (s *tokenSource) replace(ctx context.Context, refused *grant, patient bool) (*grant, error) {
+func (s *tokenSource) replace(ctx context.Context, refused *AccessToken, patient bool) (*AccessToken, error) {
 	s.admitted.CompareAndSwap(refused, nil)
 	s.mu.Lock()
 	fellBack := s.fallback == refused // whatever has ended it may have ended the latest token too
@@ -285,7 +317,7 @@ func (s *tokenSource) replace(ctx context.Context, refused *grant, patient bool)
 }
 
 // accepted notes a token that the service's guard probably knows.
-func (s *tokenSource) accepted(g *grant) {
+func (s *tokenSource) accepted(g *AccessToken) {
 	if s.admitted.Load() != g {
 		s.earlier.Store(s.admitted.Swap(g))
 	}
@@ -293,7 +325,7 @@ func (s *tokenSource) accepted(g *grant) {
 
 // fallBack returns to the token that the service has last accepted, until the next login. A guard that reaches
 // no node admits only tokens that it has seen, and an outage may begin just after a renewal.
-func (s *tokenSource) fallBack(unknown *grant) *grant {
+func (s *tokenSource) fallBack(unknown *AccessToken) *AccessToken {
 	known, now := s.admitted.Load(), s.now()
 	if earlier := s.earlier.Load(); known == unknown && earlier != nil {
 		known = earlier // the last one has only reached public paths, or a node without a lease has admitted it

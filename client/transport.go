@@ -40,22 +40,9 @@ func (c *Client) Transport(l Login, base http.RoundTripper) http.RoundTripper {
 	if base == nil {
 		base = http.DefaultTransport
 	}
-	var tokens *tokenSource
-	login := func(outlast bool) func(context.Context) (AccessToken, error) {
-		return func(ctx context.Context) (AccessToken, error) {
-			l, secret := l, uint64(0)
-			l.Outlast, l.Token = outlast, noting(l.Token, &secret)
-			token, err := c.Login(ctx, l)
-			token.secret = secret
-			if err == nil && l.Service != "" {
-				err = tokens.learn(token.ServiceURL, token.ServiceRoot)
-			}
-			return token, err
-		}
-	}
-	tokens = onDemand(login(false))
+	tokens := newOnDemandSource()
+	tokens.setLogin(l, c.Login)
 	if l.Service != "" {
-		tokens.outlast = detached(login(true))
 		tokens.destination.Store(new(destination))
 	}
 	return &loginTransport{base, c.transport, tokens}
@@ -66,20 +53,14 @@ type loginTransport struct {
 	tokens        *tokenSource
 }
 
-// grant is what a tokenSource keeps.
-type grant = AccessToken
-
-// sameSetup reports whether two tokens come from the same secret, and are sent in the same way.
-func sameSetup(a, b *grant) bool { return a.secret == b.secret && a.TokenHeader == b.TokenHeader }
-
-// onDemand returns a tokenSource whose logins get the values of the context of the request that starts them.
-func onDemand(login func(context.Context) (AccessToken, error)) *tokenSource {
-	return &tokenSource{now: wallClock, log: slog.New(slog.DiscardHandler), onDemand: true, login: detached(login)}
+// newOnDemandSource returns a tokenSource whose logins get the values of the context of the request that starts them.
+func newOnDemandSource() *tokenSource {
+	return &tokenSource{now: wallClock, log: slog.New(slog.DiscardHandler), onDemand: true}
 }
 
 // detached lets a login continue after its request has ended, because other requests may need it.
-func detached(login func(context.Context) (AccessToken, error)) func(context.Context) (*grant, error) {
-	return func(ctx context.Context) (*grant, error) {
+func detached(login func(context.Context) (AccessToken, error)) func(context.Context) (*AccessToken, error) {
+	return func(ctx context.Context) (*AccessToken, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), loginTimeout)
 		defer cancel()
 		token, err := login(ctx)
@@ -99,7 +80,7 @@ func (t *loginTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	sent := false
-	send := func(token *grant, to *destination) (_ *http.Response, err error) {
+	send := func(token *AccessToken, to *destination) (_ *http.Response, err error) {
 		out := withToken(req, token)
 		if sent && req.GetBody != nil {
 			if out.Body, err = req.GetBody(); err != nil {
@@ -109,7 +90,7 @@ func (t *loginTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		sent = true
 		return t.send(out, to)
 	}
-	return t.tokens.roundTrip(req.Context(), token, !isStream(req), func(token *grant) (*http.Response, error) {
+	return t.tokens.roundTrip(req.Context(), token, !isStream(req), func(token *AccessToken) (*http.Response, error) {
 		return t.tokens.deliver(req.Context(), !isStream(req), func(to *destination) (*http.Response, error) { return send(token, to) })
 	})
 }

@@ -104,9 +104,9 @@ func TestAServiceThatRefusesEveryTokenGetsFewLongLivedOnes(t *testing.T) {
 		tokens := onDemand(func(context.Context) (AccessToken, error) {
 			return AccessToken{Value: "short", Expires: time.Now().Add(20 * time.Minute)}, nil
 		})
-		tokens.outlast = func(context.Context) (*grant, error) {
+		tokens.outlast = func(context.Context) (*AccessToken, error) {
 			long++
-			return &grant{Value: "long", Expires: time.Now().Add(48 * time.Hour)}, nil
+			return &AccessToken{Value: "long", Expires: time.Now().Add(48 * time.Hour)}, nil
 		}
 		guard := service{}
 		transport := &loginTransport{base: guard, tokens: tokens}

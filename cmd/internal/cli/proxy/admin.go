@@ -27,16 +27,14 @@ var (
 
 // state never waits, and sends nothing.
 func (r *route) state() portState {
-	s := r.session
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s := r.session.State()
 	state := portState{failure: *r.failure.Load()}
 	switch {
-	case s.latest == nil:
-		state.unready = cmp.Or(s.err, errNoLogin)
-	case isOutage(s.err) && state.failure == nil: // the service's outage time may admit even an expired token
-	case isAboutRecord(s.err), !s.now().Before(s.latest.Expires), s.keepUntil.IsZero(): // zero after a 401
-		state.unready = s.err
+	case !s.LoggedIn:
+		state.unready = cmp.Or(s.Err, errNoLogin)
+	case isOutage(s.Err) && state.failure == nil: // the service's outage time may admit even an expired token
+	case isAboutRecord(s.Err), s.Expired, s.Refused:
+		state.unready = s.Err
 	}
 	return state
 }

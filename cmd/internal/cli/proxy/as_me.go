@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"sync/atomic"
-	"time"
 
 	"jeton/client"
 	"jeton/cmd/internal/cli"
@@ -75,26 +74,22 @@ func (m *me) name() string {
 // followSignIn returns an error if the person must sign in before a request can pass. It logs in at once when the
 // stored session has changed, so the first request after `jeton login` works. An account's proxy has nothing to do.
 func (r *route) followSignIn(ctx context.Context) error {
-	m, s := r.process.me, r.session
+	m := r.process.me
 	if m == nil {
 		return nil
 	}
 	stored := m.program.StoredToken(m.jeton)
-	if seen := r.lastSession.Swap(&stored); *seen != stored {
-		_, _ = s.await(ctx, s.current(), time.After(urgentPause)) // a login in progress may have read the previous one
-		s.mu.Lock()
-		s.due = s.now()
-		s.mu.Unlock()
-	} else if r.signInError() == nil {
+	changed := *r.lastSession.Swap(&stored) != stored
+	if !changed && r.signInError() == nil {
 		return nil
 	}
-	_, _ = s.await(ctx, s.poll(ctx, true), time.After(urgentPause)) // a session also works again when a role returns
+	r.session.Refresh(ctx, changed) // an unchanged session works again when a role returns
 	return r.signInError()
 }
 
 // signInError returns the error of the last login, if the person must sign in.
 func (r *route) signInError() error {
-	if err := r.session.current().err; errors.Is(err, cli.ErrNeedsSignIn) {
+	if err := r.session.State().Err; errors.Is(err, cli.ErrNeedsSignIn) {
 		return err
 	}
 	return nil

@@ -12,8 +12,8 @@ import (
 	"jeton/client"
 )
 
-// revokeTimeout is how long the end of a job waits for the cluster.
-const revokeTimeout = 5 * time.Second
+// The end of a job waits loginPatience for logins in progress, and then revokeTimeout for the revocations.
+const loginPatience, revokeTimeout = time.Second, 5 * time.Second
 
 // jobTokens are the unexpired access tokens that were issued for a command. Its services may have kept them.
 type jobTokens struct {
@@ -24,7 +24,8 @@ type jobTokens struct {
 func (t *jobTokens) add(token client.AccessToken) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.DeleteFunc(t.expires, func(_ client.Secret, at time.Time) bool { return at.Before(wallClock()) })
+	now := time.Now().Round(0) // the monotonic clock stands still while the machine sleeps
+	maps.DeleteFunc(t.expires, func(_ client.Secret, at time.Time) bool { return at.Before(now) })
 	t.expires[token.Value] = token.Expires
 }
 
@@ -33,7 +34,7 @@ func (x *process) revokeJobTokens() {
 	logins, cancel := context.WithTimeout(context.Background(), loginPatience)
 	defer cancel()
 	for _, r := range x.routes {
-		_, _ = r.session.await(logins, r.session.current(), nil)
+		r.session.Wait(logins)
 	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), revokeTimeout)

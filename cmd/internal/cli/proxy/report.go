@@ -43,7 +43,7 @@ func problemOf(unready error) client.Problem {
 	switch {
 	case unready == nil, errors.Is(unready, errNoLogin), isOutage(unready): // the status names the nodes
 		return ""
-	case isAboutRecord(unready) && !errors.Is(unready, errNeedsHTTPS): // the mistake is then in --to
+	case isAboutRecord(unready) && !errors.Is(unready, client.ErrNeedsHTTPS): // the mistake is then in --to
 		return client.NotAdmitted
 	}
 	return client.Failing

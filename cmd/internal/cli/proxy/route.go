@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -28,6 +27,8 @@ import (
 const (
 	// errorHeader marks the proxy's own responses, and names their cause. No service can send it.
 	errorHeader = "X-Jeton-Proxy-Error"
+	// passedHeader marks a 401 that comes from the service, and not from its guard.
+	passedHeader = "X-Jeton-Passed"
 	// maxRepeatable is the size of the largest body that is kept, so that its request can be repeated.
 	maxRepeatable = 64 << 10
 	// idleTimeout is shorter than the keep-alive of gateways, of which Apache's five seconds are the shortest.
@@ -37,15 +38,13 @@ const (
 // route passes the requests of one port on to its service.
 type route struct {
 	port
-	process   *process
-	hosts     []string // that callers may name, besides the machine's own addresses
-	listener  net.Listener
-	server    *http.Server
-	session   *tokenSource
-	forward   *forward.Handler
-	transport *forward.Transport
-	logged    logthrottle.Each
-	lookUps   logthrottle.Throttle
+	process  *process
+	hosts    []string // that callers may name, besides the machine's own addresses
+	listener net.Listener
+	server   *http.Server
+	session  *client.ProxySession
+	forward  *forward.Handler
+	logged   logthrottle.Each
 
 	failure     atomic.Pointer[error]         // see portState
 	lastSession atomic.Pointer[client.Secret] // with --as-me, the stored one that the last request has found
@@ -76,8 +75,8 @@ func (x *process) newRoute(p port) (*route, error) {
 	if x.me != nil {
 		r.lastSession.Store(new(x.me.program.StoredToken(x.jeton)))
 	}
-	r.session = x.newSession(p)
-	r.transport = forward.NewTransport(x.machine, forward.TransportOptions{Own: r.address, IdleTimeout: idleTimeout, Window: forward.WideWindow, CAs: x.cas})
+	transport := forward.NewTransport(x.machine, forward.TransportOptions{Own: r.address, IdleTimeout: idleTimeout, Window: forward.WideWindow, CAs: x.cas})
+	r.session = x.newSession(p, transport)
 	r.forward = forward.NewHandler(forward.Options{Transport: r, Fail: r.fail, Log: x.log})
 	r.server = forward.NewServer(r, x.log)
 	r.server.ConnContext = func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }
@@ -126,19 +125,25 @@ func (r *route) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	// If requests hurried these logins, a few such ports would use up the access tokens of the others.
-	if s := r.session.poll(req.Context(), false); isAboutRecord(s.err) && !s.usable(wallClock()) {
-		return nil, s.err
+	if s := r.session.Poll(); isAboutRecord(s.Err) && (!s.LoggedIn || s.Expired) {
+		return nil, s.Err
 	}
-	g, err := r.session.token(req.Context(), false)
+	token, err := r.session.Token(req.Context())
 	if err != nil {
 		return nil, err
 	}
 	if err := keepSmallBody(req); err != nil {
 		return nil, err
 	}
-	response, err := r.sendAndFollow(req, g)
-	if err == nil && refusesToken(response) && response.Header[passedHeader] == nil {
-		if failed := r.session.whyRefused(); failed != nil { // the guard's 401 would not say what to do
+	attempt := func(token *client.AccessToken, serviceURL *url.URL, transport http.RoundTripper) (*http.Response, error) {
+		return r.send(req, token, serviceURL, transport)
+	}
+	response, err := r.session.Send(req.Context(), token, req.Body == nil || req.GetBody != nil, attempt)
+	if errors.Is(err, client.ErrNeedsHTTPS) {
+		err = fmt.Errorf("--to %s: %w", r.service, err)
+	}
+	if err == nil && response.StatusCode == http.StatusUnauthorized && response.Header[passedHeader] == nil {
+		if failed := r.whyRefused(); failed != nil { // the guard's 401 would not say what to do
 			_ = response.Body.Close()
 			return nil, failed
 		}
@@ -158,37 +163,6 @@ func (r *route) RoundTrip(req *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// sendAndFollow sends a request, and looks for a new url if the service does not respond at its address.
-func (r *route) sendAndFollow(req *http.Request, g *grant) (*http.Response, error) {
-	ctx, repeatable := req.Context(), req.Body == nil || req.GetBody != nil
-	send := func(g *grant) (*http.Response, error) {
-		return r.session.deliver(ctx, repeatable, func(to *destination) (*http.Response, error) { return r.send(req, g, to) })
-	}
-	before := r.session.destination.Load()
-	response, err := r.session.roundTrip(ctx, g, repeatable, send)
-	if r.to != nil || !mayHaveMoved(response, err) || before.mayBeOutdated(err) { // deliver has handled the last case
-		return response, err
-	}
-	if r.lookUps.Due(lookUpEvery) {
-		r.session.recheck(ctx)
-	}
-	if failedOperation(err) == "dial" && repeatable && r.session.awaitDestination(ctx) != before {
-		return r.session.roundTrip(ctx, r.session.current().latest, repeatable, send)
-	}
-	return response, err
-}
-
-// mayHaveMoved reports whether nobody has responded at a service's address, or only a gateway that lacks the service.
-func mayHaveMoved(response *http.Response, err error) bool {
-	if err != nil {
-		return true
-	}
-	if response.StatusCode == http.StatusBadRequest {
-		return response.Proto == "HTTP/1.0" // a guard that has switched to TLS responds to plain HTTP like this
-	}
-	return response.StatusCode >= http.StatusBadGateway && response.StatusCode <= http.StatusGatewayTimeout && response.Header[forward.UndecidedHeader] == nil
-}
-
 // keepSmallBody sets GetBody. A body of unknown length is never kept, because its caller may wait for the
 // response before it sends the rest.
 func keepSmallBody(req *http.Request) error {
@@ -205,25 +179,13 @@ func keepSmallBody(req *http.Request) error {
 }
 
 // target returns where requests go.
-func (r *route) target(to *destination) *url.URL { return cmp.Or(r.to, to.url) }
-
-// transportTo returns the transport that verifies the service.
-func (r *route) transportTo(to *destination) (http.RoundTripper, error) {
-	if to.root == "" {
-		return r.transport, nil
-	}
-	return to.transport(r.target(to).Scheme, func(config *tls.Config) (http.RoundTripper, error) { return r.transport.WithTLS(config), nil })
-}
+func (r *route) target(serviceURL *url.URL) *url.URL { return cmp.Or(r.to, serviceURL) }
 
 // send sends a copy of the request with one token.
-func (r *route) send(req *http.Request, g *grant, to *destination) (*http.Response, error) {
-	transport, err := r.transportTo(to)
-	if err != nil {
-		return nil, fmt.Errorf("--to %s: %w", r.service, err)
-	}
-	out, target := *req, r.target(to)
+func (r *route) send(req *http.Request, token *client.AccessToken, serviceURL *url.URL, transport http.RoundTripper) (*http.Response, error) {
+	out, target := *req, r.target(serviceURL)
 	out.URL, out.Host, out.Header = atTarget(target, *req.URL), "", maps.Clone(req.Header)
-	out.Header[g.header] = []string{g.value.Reveal()}
+	out.Header[token.TokenHeader] = []string{token.Value.Reveal()}
 	if out.Header["Origin"] != nil { // it is the proxy's own, and servers of WebSockets compare it with Host
 		out.Header.Set("Origin", target.Scheme+"://"+target.Host)
 	}
@@ -231,7 +193,7 @@ func (r *route) send(req *http.Request, g *grant, to *destination) (*http.Respon
 		out.Body, _ = req.GetBody() // cannot fail
 	}
 	local := func(reference string) string {
-		return localLocation(reference, out.URL, req.Host, target, to.url)
+		return localLocation(reference, out.URL, req.Host, target, serviceURL)
 	}
 	hints := &httptrace.ClientTrace{Got1xxResponse: func(_ int, h textproto.MIMEHeader) error { // runs before ReverseProxy's
 		if !r.localize(http.Header(h), local) {

@@ -95,7 +95,7 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 		x.routes = append(x.routes, r)
 	}
 	for _, r := range x.routes {
-		go r.session.keep(ctx)
+		go r.keepLoggedIn(ctx)
 		go r.serve()
 	}
 	if o.adminListen != "" {
@@ -174,11 +174,11 @@ func (x *process) awaitLogins(ctx context.Context) error {
 	began := time.Now()
 	needsAll := x.command != nil || !slices.ContainsFunc(x.ports, func(p port) bool { return p.service != x.ports[0].service })
 	for _, r := range x.routes {
-		s := r.session.poll(ctx, false)
-		for ; s.latest == nil && (needsAll || !isAboutRecord(s.err)); s = r.session.poll(ctx, false) {
+		s := r.session.Poll()
+		for ; !s.LoggedIn && (needsAll || !isAboutRecord(s.Err)); s = r.session.Poll() {
 			overdue := x.command != nil && time.Since(began) > startTimeout
-			if s.err != nil && (overdue || !errors.Is(s.err, errOutage)) {
-				return s.err
+			if s.Err != nil && (overdue || !errors.Is(s.Err, errOutage)) {
+				return s.Err
 			}
 			if !cli.Pause(ctx, pollEvery) {
 				return nil
@@ -186,10 +186,10 @@ func (x *process) awaitLogins(ctx context.Context) error {
 		}
 	}
 	for _, r := range x.routes {
-		if s := r.session.poll(ctx, false); s.latest != nil {
-			x.log.Info("ready", "service", r.service, "url", r.url(), "to", r.target(r.session.destination.Load()).String())
+		if s := r.session.Poll(); s.LoggedIn {
+			x.log.Info("ready", "service", r.service, "url", r.url(), "to", r.target(s.ServiceURL).String())
 		} else {
-			x.log.Warn("this port does not work yet, and the proxy keeps trying", "service", r.service, "url", r.url(), "error", s.err)
+			x.log.Warn("this port does not work yet, and the proxy keeps trying", "service", r.service, "url", r.url(), "error", s.Err)
 		}
 	}
 	return nil
