@@ -80,7 +80,7 @@ func (t *topics) answerTopic(ctx context.Context, _ string, body []byte) (any, e
 func (t *topics) answer(ctx context.Context, q question) ([]byte, error) {
 	h, ok := t.cfg.Topics[q.Topic]
 	if !ok {
-		return nil, &peer.Refusal{Reason: peer.UnknownTopic + ": this node runs an older release"}
+		return nil, peer.ErrUnknownTopic
 	}
 	return h(ctx, q.Body)
 }

@@ -30,10 +30,15 @@ func (r *Refusal) Error() string { return r.Reason }
 // because older releases send it.
 const UnknownTopic = "unknown topic"
 
-// IsUnknownTopic reports whether the error is that Refusal.
-func IsUnknownTopic(err error) bool {
-	refusal, refused := errors.AsType[*Refusal](err)
-	return refused && strings.HasPrefix(refusal.Reason, UnknownTopic)
+// ErrUnknownTopic is the Refusal of a node whose release does not have a topic.
+var ErrUnknownTopic error = &Refusal{Reason: UnknownTopic + ": this node runs an older release"}
+
+// IsUnknownTopic reports whether the error matches ErrUnknownTopic.
+func IsUnknownTopic(err error) bool { return errors.Is(err, ErrUnknownTopic) }
+
+// Is matches ErrUnknownTopic by its text, because older releases send that refusal without a subcode.
+func (r *Refusal) Is(target error) bool {
+	return target == ErrUnknownTopic && strings.HasPrefix(r.Reason, UnknownTopic)
 }
 
 // NotYet is a refusal that may change with time or through a person: the question may be
@@ -69,32 +74,42 @@ var codes = map[string]error{
 type wireError struct {
 	Code    string `json:"code"`
 	Message string `json:"message"`
+	// Subcode refines Code. Older releases ignore it, whereas a new Code would no longer be a Refusal to them.
+	Subcode string `json:"subcode,omitempty"`
 }
 
 const (
 	codeRefusal = "refused"
 	codeNotYet  = "not_yet"
 	codeFailed  = "failed"
+
+	subcodeUnknownTopic = "unknown_topic"
 )
 
 func toWire(err error) wireError {
+	if IsUnknownTopic(err) {
+		return wireError{Code: codeRefusal, Message: ErrUnknownTopic.Error(), Subcode: subcodeUnknownTopic}
+	}
 	var refusal *Refusal
 	if errors.As(err, &refusal) {
-		return wireError{codeRefusal, refusal.Reason}
+		return wireError{Code: codeRefusal, Message: refusal.Reason}
 	}
 	var notYet *NotYet
 	if errors.As(err, &notYet) {
-		return wireError{codeNotYet, notYet.Reason}
+		return wireError{Code: codeNotYet, Message: notYet.Reason}
 	}
 	for code, sentinel := range codes {
 		if errors.Is(err, sentinel) {
-			return wireError{code, err.Error()}
+			return wireError{Code: code, Message: err.Error()}
 		}
 	}
-	return wireError{codeFailed, err.Error()}
+	return wireError{Code: codeFailed, Message: err.Error()}
 }
 
 func (e wireError) toError() error {
+	if e.Subcode == subcodeUnknownTopic {
+		return ErrUnknownTopic
+	}
 	if e.Code == codeRefusal {
 		return &Refusal{Reason: e.Message}
 	}

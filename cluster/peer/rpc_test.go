@@ -19,7 +19,7 @@ import (
 )
 
 func TestErrorsKeepTheirMeaningOnTheWire(t *testing.T) {
-	for _, want := range []error{ErrNotLeader, ErrNoLeader, ErrOutcomeUnknown, ErrNotMember, ErrOverloaded} {
+	for _, want := range []error{ErrNotLeader, ErrNoLeader, ErrOutcomeUnknown, ErrNotMember, ErrOverloaded, ErrUnknownTopic} {
 		for _, err := range []error{want, fmt.Errorf("wrapped: %w", want)} {
 			if got := overTheWire(t, err); !errors.Is(got, want) {
 				t.Errorf("%v arrives as %v", err, got)
@@ -36,6 +36,16 @@ func TestErrorsKeepTheirMeaningOnTheWire(t *testing.T) {
 	}
 	if got := (wireError{Code: "from the future", Message: "what is this"}).toError(); got.Error() != "what is this" {
 		t.Errorf("an unknown code is read as %v", got)
+	}
+}
+
+func TestAnUnknownTopicIsRecognizedAcrossReleases(t *testing.T) {
+	reworded, older := toWire(ErrUnknownTopic), toWire(ErrUnknownTopic)
+	reworded.Message, older.Subcode = "reworded", ""
+	for _, sent := range []wireError{reworded, older} {
+		if err := sent.toError(); !errors.Is(err, ErrUnknownTopic) {
+			t.Errorf("%+v arrives as %#v", sent, err)
+		}
 	}
 }
 
