@@ -3,12 +3,12 @@ package admin
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"time"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/fanout"
 	"jeton/internal/text/shell"
 	"jeton/security"
 	"jeton/security/account"
@@ -119,18 +119,11 @@ func stageOf(r fsm.CARotation) CAStage {
 
 // nodesForCA asks every server of the configuration for its certificates.
 func (s *Service) nodesForCA(ctx context.Context, r fsm.CARotation) []NodeCA {
-	ctx, cancel := context.WithTimeout(ctx, security.AskTimeout)
-	defer cancel()
 	var nodes []NodeCA
-	for _, a := range s.peers.Ask(ctx, topicCertificates, nil) {
-		n := NodeCA{ID: a.Member.ID, Name: a.Member.Name}
-		err := a.Err
-		if err == nil {
-			err = json.Unmarshal(a.Body, &n.NodeCertificates)
-		}
-		n.Answers = err == nil
+	for _, a := range fanout.Ask[NodeCertificates](ctx, s.peers.Ask, security.AskTimeout, topicCertificates, nil) {
+		n := NodeCA{ID: a.ID, Name: a.Name, NodeCertificates: a.Value, Answers: a.Err == nil}
 		if n.Waits = n.waits(r); !n.Answers && n.Waits != "" {
-			n.Waits += " (" + err.Error() + ")"
+			n.Waits += " (" + a.Err.Error() + ")"
 		}
 		nodes = append(nodes, n)
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"jeton/fsm"
+	"jeton/internal/fanout"
 	"jeton/security"
 )
 
@@ -46,14 +47,6 @@ type roomRequest struct {
 type roomResponse struct {
 	Room   int64 `json:"room"`   // bytes
 	Chunks int   `json:"chunks"` // of the stage that the member has applied
-}
-
-func (s *Service) answerRoom(_ context.Context, body []byte) ([]byte, error) {
-	var r roomRequest
-	if err := json.Unmarshal(body, &r); err != nil {
-		return nil, err
-	}
-	return json.Marshal(s.roomFor(r))
 }
 
 func (s *Service) roomFor(r roomRequest) (response roomResponse) {
@@ -161,17 +154,14 @@ func (st *staging) unread(read footprint) footprint {
 func (s *Service) askRoom(ctx context.Context, request roomRequest) (rooms map[string]roomResponse, unknown []string) {
 	self := s.peers.Self()
 	rooms = map[string]roomResponse{self.Name: s.roomFor(request)} // without a timeout, however busy this node is
-	ctx, cancel := context.WithTimeout(ctx, security.AskTimeout)
-	defer cancel()
-	body, _ := json.Marshal(request) // a string and a number
-	for _, a := range s.peers.Ask(ctx, topicRoom, body) {
-		var r roomResponse
+	body, _ := json.Marshal(request)                               // a string and a number
+	for _, a := range fanout.Ask[roomResponse](ctx, s.peers.Ask, security.AskTimeout, topicRoom, body) {
 		switch {
 		case a.ID == self.ID:
-		case a.Err != nil || json.Unmarshal(a.Body, &r) != nil:
+		case a.Err != nil:
 			unknown = append(unknown, a.Name)
 		default:
-			rooms[a.Name] = r
+			rooms[a.Name] = a.Value
 		}
 	}
 	return rooms, unknown

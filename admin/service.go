@@ -13,6 +13,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/comparison"
 	"jeton/internal/diskspace"
+	"jeton/internal/fanout"
 	"jeton/security"
 	"jeton/security/token"
 )
@@ -142,7 +143,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 			return json.Marshal(nodeInfo{NodeStats: s.stats(), NodeReport: s.report(), Index: s.state.Index(), Level: level, Supported: s.state.Level()})
 		},
 		topicFiles:        func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(s.verifyFiles(ctx)) },
-		topicRoom:         s.answerRoom,
+		topicRoom:         fanout.Handler(s.roomFor),
 		topicCertificates: func(context.Context, []byte) ([]byte, error) { return json.Marshal(s.certificates()) },
 	}
 }

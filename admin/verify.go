@@ -3,11 +3,11 @@ package admin
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/internal/fanout"
 	"jeton/security"
 	"jeton/security/account"
 )
@@ -73,14 +73,9 @@ func (s *Service) VerifyNodes(ctx context.Context, who security.Identity) (Verif
 
 // checkFiles returns the reports of the members that answer, by id.
 func (s *Service) checkFiles(ctx context.Context) map[string]FileReport {
-	ctx, cancel := context.WithTimeout(ctx, filesTimeout)
-	defer cancel()
 	reports := map[string]FileReport{}
-	for _, a := range s.peers.Ask(ctx, topicFiles, nil) {
-		var r FileReport
-		if a.Err == nil && json.Unmarshal(a.Body, &r) == nil {
-			reports[a.ID] = r
-		}
+	for _, r := range fanout.Ask[FileReport](ctx, s.peers.Ask, filesTimeout, topicFiles, nil).Successful() {
+		reports[r.ID] = r.Value
 	}
 	return reports
 }

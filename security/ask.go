@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/internal/fanout"
 	"jeton/internal/filecompare"
 )
 
@@ -57,9 +58,9 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		topicNoteCalls:     s.noteCallsNow,
 		topicOpenTokens:    s.listOpenTokens,
 		topicGuards:        s.localGuards,
-		topicFleet:         s.localFleet,
-		topicLastHour:      s.localHour,
-		topicLastHours:     s.localHours,
+		topicFleet:         fanout.Handler(s.fleet.Respond),
+		topicLastHour:      fanout.Handler(s.localHour),
+		topicLastHours:     fanout.Handler(s.localHours),
 		topicUninformed:    s.uninformedGuards,
 		topicLeaving:       s.prepareToLeave,
 		topicExpiredTokens: s.listExpiredTokens,
@@ -70,28 +71,28 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 	}
 }
 
-// ask sends a request to all nodes and passes each answer to take.
-func ask(ctx context.Context, peers Peers, topic string, body []byte, take func(peer.Member, []byte) error) NodesHeader {
-	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
-	defer cancel()
-	return Tally(peers.Ask(ctx, topic, body), take)
+// ask sends a request to all nodes, and waits at most AskTimeout.
+func ask[T any](ctx context.Context, peers Peers, topic string, body []byte) fanout.Responses[T] {
+	return fanout.Ask[T](ctx, peers.Ask, AskTimeout, topic, body)
 }
 
 // Tally passes each answer to take, and counts the results.
 func Tally(answers []peer.Answer, take func(peer.Member, []byte) error) NodesHeader {
-	var h NodesHeader
-	for _, a := range answers {
-		h.Total++
-		err := a.Err
-		if err == nil {
-			err = take(a.Member, a.Body)
+	responses := fanout.Decode[fanout.Raw](answers)
+	for i, r := range responses {
+		if r.Err == nil {
+			responses[i].Err = take(r.Member, r.Value)
 		}
-		if err == nil {
-			h.Successful++
-			continue
-		}
-		h.Failed++
-		h.Failures = append(h.Failures, NodeFailure{NodeID: a.Member.ID, Name: a.Member.Name, Reason: err.Error()})
 	}
-	return h
+	return nodesHeader(responses)
+}
+
+func nodesHeader[T any](responses fanout.Responses[T]) NodesHeader {
+	var failures []NodeFailure
+	for _, r := range responses {
+		if r.Err != nil {
+			failures = append(failures, NodeFailure{NodeID: r.ID, Name: r.Name, Reason: r.Err.Error()})
+		}
+	}
+	return NodesHeader{Total: len(responses), Successful: len(responses) - len(failures), Failed: len(failures), Failures: failures}
 }

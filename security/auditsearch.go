@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	"jeton/internal/fanout"
 	"jeton/security/account"
 	"jeton/security/audit"
 	"jeton/security/internal/auditsearch"
@@ -65,9 +66,8 @@ func (s *Service) SearchAudit(ctx context.Context, who Identity, q audit.Query) 
 	if err != nil {
 		return AuditResult{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, auditsearch.SearchTime+AskTimeout)
-	defer cancel()
-	merged, nodes := auditsearch.Merge(s.state.Current(), q, s.peers.Ask(ctx, topicAudit, body))
+	responses := fanout.Ask[auditsearch.Response](ctx, s.peers.Ask, auditsearch.SearchTime+AskTimeout, topicAudit, body)
+	merged, nodes := auditsearch.Merge(s.state.Current(), q, responses)
 	result := AuditResult{Records: merged.Records, More: merged.More}
 	for _, n := range nodes {
 		result.Nodes = append(result.Nodes, AuditNode{n.Name, AuditStatus(n.Status), n.Problem, n.CompleteSince})

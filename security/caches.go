@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"jeton/cluster/peer"
+	"jeton/internal/fanout"
 	"jeton/security/account"
 	"jeton/security/token"
 )
@@ -51,11 +51,11 @@ func (s *Service) ClearCache(ctx context.Context, who Identity, cache Cache, nam
 }
 
 func (s *Service) clearEverywhere(ctx context.Context, topic string, body []byte) ClearedCache {
-	cleared := ClearedCache{ClusterName: s.state.Current().ClusterName(), Names: map[string]string{}}
-	cleared.Nodes = ask(ctx, s.peers, topic, body, func(m peer.Member, _ []byte) error {
-		cleared.Names[m.ID] = m.Name
-		return nil
-	})
+	responses := ask[fanout.Raw](ctx, s.peers, topic, body)
+	cleared := ClearedCache{ClusterName: s.state.Current().ClusterName(), Names: map[string]string{}, Nodes: nodesHeader(responses)}
+	for _, r := range responses.Successful() {
+		cleared.Names[r.ID] = r.Name
+	}
 	return cleared
 }
 

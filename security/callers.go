@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"jeton/fsm"
+	"jeton/internal/fanout"
 	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/internal/calls"
@@ -67,7 +68,7 @@ func (s *Service) GatherCalls(ctx context.Context, name string) (missing []strin
 	if !s.state.Current().HasRecords(fsm.ServiceKind) {
 		return nil
 	}
-	return s.gather(ctx, topicNoteCalls, []byte(name))
+	return ask[fanout.Raw](ctx, s.peers, topicNoteCalls, []byte(name)).Missing()
 }
 
 // callReport returns counts that include what the nodes had pending about the name; see GatherCalls.

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/remedy"
 	"jeton/security/internal/lastuse"
@@ -31,14 +30,11 @@ func (s *Service) stillSent(ctx context.Context, state *fsm.State, now time.Time
 	gather := sync.OnceValue(func() map[fsm.TokenKey]bool {
 		sent := map[fsm.TokenKey]bool{}
 		// A list is read while its response is written, which may be after ctx has ended.
-		ask(context.WithoutCancel(ctx), s.peers, topicExpiredTokens, nil, func(_ peer.Member, body []byte) error {
-			var keys []fsm.TokenKey
-			err := json.Unmarshal(body, &keys)
-			for _, key := range keys {
+		for _, r := range ask[[]fsm.TokenKey](context.WithoutCancel(ctx), s.peers, topicExpiredTokens, nil) {
+			for _, key := range r.Value {
 				sent[key] = true
 			}
-			return err
-		})
+		}
 		return sent
 	})
 	return func(t *fsm.ServiceToken) bool {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"jeton/cluster/peer"
+	"jeton/internal/fanout"
 	"jeton/internal/filecompare"
 	"jeton/security/account"
 	"jeton/security/token"
@@ -21,10 +21,8 @@ func (s *Service) CompareFiles(ctx context.Context, who Identity, principal stri
 	if err := s.Authorize(ctx, who, account.ActionNodesInfo); err != nil {
 		return filecompare.FileComparison{}, err
 	}
-	result := s.fileComparer.Compare(ctx, maxAge, func(ctx context.Context, key []byte) []peer.Answer {
-		ctx, cancel := context.WithTimeout(ctx, AskTimeout)
-		defer cancel()
-		return s.peers.Ask(ctx, filecompare.Topic, key)
+	result := s.fileComparer.Compare(ctx, maxAge, func(ctx context.Context, key []byte) fanout.Responses[filecompare.Digests] {
+		return ask[filecompare.Digests](ctx, s.peers, filecompare.Topic, key)
 	})
 	maySee := map[string]bool{
 		filecompare.Tokens:    who.May(account.ActionGetServiceCredentials) && !s.requireTLS,

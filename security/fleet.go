@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/cluster/peer"
 	"jeton/fsm"
 	jetonfleet "jeton/internal/fleet"
 	"jeton/internal/outage"
@@ -106,26 +105,9 @@ func (s *Service) ReportProxy(ctx context.Context, who Identity, name string, r 
 // askAboutFleet implements fleet.Config.Ask.
 func (s *Service) askAboutFleet(ctx context.Context, r jetonfleet.Request) (responses []jetonfleet.Response, missing []string) {
 	body, _ := json.Marshal(r) // strings cannot fail
-	nodes := ask(ctx, s.peers, topicFleet, body, func(_ peer.Member, body []byte) error {
-		var a jetonfleet.Response
-		err := json.Unmarshal(body, &a)
-		if err == nil {
-			responses = append(responses, a)
-		}
-		return err
-	})
-	for _, failure := range nodes.Failures {
-		missing = append(missing, failure.Name)
+	nodes := ask[jetonfleet.Response](ctx, s.peers, topicFleet, body)
+	for _, node := range nodes.Successful() {
+		responses = append(responses, node.Value)
 	}
-	slices.Sort(missing)
-	return responses, missing
-}
-
-// localFleet answers topicFleet.
-func (s *Service) localFleet(_ context.Context, body []byte) ([]byte, error) {
-	var r jetonfleet.Request
-	if err := json.Unmarshal(body, &r); err != nil {
-		return nil, err
-	}
-	return json.Marshal(s.fleet.Respond(r))
+	return responses, nodes.Missing()
 }

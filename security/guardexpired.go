@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/budget"
 	"jeton/internal/clustersettings"
+	"jeton/internal/fanout"
 	"jeton/security/internal/purge"
 )
 
@@ -195,12 +195,12 @@ func (s *Service) tokensToKeep(state *fsm.State, holds []purge.Hold, ended int64
 // pollOpenTokens ignores a node that does not answer, because its guards move to another one.
 func (s *Service) pollOpenTokens(ctx context.Context) tokenPoll {
 	poll := tokenPoll{began: s.now()}
-	ask(ctx, s.peers, topicOpenTokens, []byte(byService), func(_ peer.Member, body []byte) error {
+	for _, r := range ask[fanout.Raw](ctx, s.peers, topicOpenTokens, []byte(byService)).Successful() {
 		var ids map[string][]string
-		if json.Unmarshal(body, &ids) != nil {
+		if json.Unmarshal(r.Value, &ids) != nil {
 			var ofOlderRelease []string
-			if err := json.Unmarshal(body, &ofOlderRelease); err != nil {
-				return err
+			if json.Unmarshal(r.Value, &ofOlderRelease) != nil {
+				continue
 			}
 			ids = map[string][]string{"": ofOlderRelease}
 		}
@@ -209,8 +209,7 @@ func (s *Service) pollOpenTokens(ctx context.Context) tokenPoll {
 				poll.holds = append(poll.holds, purge.Hold{Service: service, Token: id})
 			}
 		}
-		return nil
-	})
+	}
 	poll.ended = s.now()
 	return poll
 }

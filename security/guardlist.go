@@ -26,21 +26,14 @@ func (s *Service) ListGuards(ctx context.Context, who Identity) (service.Guards,
 	if !visible.all {
 		scope = s.callScope(visible.services(s.state.Current())...)
 	}
-	nodes := ask(ctx, s.peers, topicGuards, []byte(scope), func(node peer.Member, body []byte) error {
-		var guards []service.Guard
-		if err := json.Unmarshal(body, &guards); err != nil {
-			return err
+	for _, node := range ask[[]service.Guard](ctx, s.peers, topicGuards, []byte(scope)) {
+		if node.Err != nil && !peer.IsUnknownTopic(node.Err) { // an older release has no guards
+			list.Complete, list.MissingNodes = false, append(list.MissingNodes, node.Name)
 		}
-		for _, g := range guards {
+		for _, g := range node.Value {
 			if g.Node = node.Name; visible.has(g.Service) {
 				list.Guards = append(list.Guards, g)
 			}
-		}
-		return nil
-	})
-	for _, failure := range nodes.Failures {
-		if !strings.HasPrefix(failure.Reason, peer.UnknownTopic) { // an older release has no guards
-			list.Complete, list.MissingNodes = false, append(list.MissingNodes, failure.Name)
 		}
 	}
 	list.Outages = s.listOutages(ctx, visible, list.Complete)

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"jeton/cluster/peer"
+	"jeton/internal/fanout"
 	"jeton/security/internal/issuerkeys"
 	"jeton/security/trust"
 )
@@ -24,7 +24,7 @@ func (s *Service) KeepKeys(ctx context.Context, source KeySource) {
 }
 
 func (s *Service) askForKeys(ctx context.Context, body []byte) {
-	ask(ctx, s.peers, topicFetchKeys, body, func(peer.Member, []byte) error { return nil })
+	ask[fanout.Raw](ctx, s.peers, topicFetchKeys, body)
 }
 
 // KeyMetrics describes the keys of an issuer that are fetched.

@@ -4,9 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"iter"
-	"slices"
 
-	"jeton/cluster/peer"
 	"jeton/internal/resource"
 	"jeton/security/internal/calls"
 	"jeton/security/service"
@@ -28,30 +26,19 @@ func (s *Service) LastHour(ctx context.Context, who Identity, name string) (serv
 	}
 	all := service.Hour{Until: s.now().UnixMilli()}
 	request, _ := json.Marshal(hourRequest{name, all.Until}) // a string and a number cannot fail
-	nodes := ask(ctx, s.peers, topicLastHour, request, func(_ peer.Member, body []byte) error {
-		var node service.Hour
-		err := json.Unmarshal(body, &node)
-		if err == nil {
-			calls.AddHour(&all, node)
-		}
-		return err
-	})
-	for _, failure := range nodes.Failures {
-		all.MissingNodes = append(all.MissingNodes, failure.Name)
+	responses := ask[service.Hour](ctx, s.peers, topicLastHour, request)
+	for _, r := range responses.Successful() {
+		calls.AddHour(&all, r.Value)
 	}
-	slices.Sort(all.MissingNodes)
+	all.MissingNodes = responses.Missing()
 	return all, nil
 }
 
 // localHour answers topicLastHour.
-func (s *Service) localHour(_ context.Context, body []byte) ([]byte, error) {
-	var r hourRequest
-	if err := json.Unmarshal(body, &r); err != nil {
-		return nil, err
-	}
+func (s *Service) localHour(r hourRequest) service.Hour {
 	hour := s.calls.Hour(r.Service, r.Until)
 	hour.Since = s.started.UnixMilli()
-	return json.Marshal(hour)
+	return hour
 }
 
 // LocalCalls yields the Count of each Service, Outcome and Reason at this node since its start, for its metrics.

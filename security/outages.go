@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/internal/fanout"
 	"jeton/internal/freshness"
 	"jeton/security/internal/replica"
 )
@@ -34,7 +34,7 @@ func (s *Service) Removing(ctx context.Context, id string, remove func() error) 
 	tell := func(pause time.Duration) {
 		if s.state.Current().Outages().InUse() {
 			body, _ := json.Marshal(leaving{id, pause}) // a string and a number cannot fail
-			ask(context.WithoutCancel(ctx), s.peers, topicLeaving, body, func(peer.Member, []byte) error { return nil })
+			ask[fanout.Raw](context.WithoutCancel(ctx), s.peers, topicLeaving, body)
 		}
 	}
 	tell(time.Minute)

@@ -11,6 +11,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/internal/fanout"
 	"jeton/internal/outage"
 	"jeton/internal/resource"
 	"jeton/internal/text/wildcard"
@@ -168,18 +169,12 @@ func (p *proposer) exposures(ctx context.Context, state *fsm.State, index uint64
 	if !allReachable {
 		timeout = unreachableTimeout
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
+	responses := fanout.Ask[[]string](ctx, p.peers.Ask, timeout, topicUninformed, strconv.AppendUint(nil, index, 10))
 	answers := outage.Answers{}
-	nodes := ask(ctx, p.peers, topicUninformed, strconv.AppendUint(nil, index, 10), func(node peer.Member, body []byte) error {
-		var keys []string
-		err := json.Unmarshal(body, &keys)
-		if err == nil {
-			answers[node.ID] = keys
-		}
-		return err
-	})
-	return outage.Exposures(state, answers, p.directory.now()), nodes.Failed == 0
+	for _, r := range responses.Successful() {
+		answers[r.ID] = r.Value
+	}
+	return outage.Exposures(state, answers, p.directory.now()), responses.Missing() == nil
 }
 
 // uninformedGuards answers topicUninformed.

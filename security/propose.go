@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -275,27 +274,22 @@ func (p *proposer) reaches(ctx context.Context, level int) bool {
 }
 
 func olderThan(ctx context.Context, peers Peers, level int) *UpgradeError {
-	e := &UpgradeError{}
-	header := ask(ctx, peers, TopicInfo, nil, func(m peer.Member, body []byte) error {
-		var n struct {
-			Level     int `json:"level"`
-			Supported int `json:"supported_level"`
-		}
-		err := json.Unmarshal(body, &n)
+	type levels struct {
+		Level     int `json:"level"`
+		Supported int `json:"supported_level"`
+	}
+	responses := ask[levels](ctx, peers, TopicInfo, nil)
+	e := &UpgradeError{Unreachable: responses.Missing()}
+	for _, r := range responses.Successful() {
 		switch {
-		case err != nil || n.Level >= level:
-		case n.Supported >= level:
-			e.Held = append(e.Held, m.Name)
+		case r.Value.Level >= level:
+		case r.Value.Supported >= level:
+			e.Held = append(e.Held, r.Name)
 		default:
-			e.Older = append(e.Older, m.Name)
+			e.Older = append(e.Older, r.Name)
 		}
-		return err
-	})
-	for _, f := range header.Failures {
-		e.Unreachable = append(e.Unreachable, f.Name)
 	}
 	slices.Sort(e.Older)
 	slices.Sort(e.Held)
-	slices.Sort(e.Unreachable)
 	return e
 }

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"jeton/cluster/peer"
+	"jeton/internal/fanout"
 	"jeton/internal/reason"
 	"jeton/security/internal/calls"
 	"jeton/security/service"
@@ -27,42 +27,30 @@ func (s *Service) addRates(ctx context.Context, summary service.Summary) {
 			request.Services = append(request.Services, r.Service)
 		}
 	}
+	timeout := AskTimeout
 	if summary.MissingNodes != nil { // the summary has already waited for those nodes
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, AskTimeout/4)
-		defer cancel()
+		timeout /= 4
 	}
-	var nodes []map[string]service.Hour
-	var missing []string
+	var nodes fanout.Responses[map[string]service.Hour]
 	if request.Services = slices.Compact(request.Services); request.Services != nil {
 		body, _ := json.Marshal(request) // strings and a number cannot fail
-		asked := ask(ctx, s.peers, topicLastHours, body, func(_ peer.Member, body []byte) error {
-			nodes = append(nodes, nil)
-			return json.Unmarshal(body, &nodes[len(nodes)-1])
-		})
-		for _, failure := range asked.Failures {
-			missing = append(missing, failure.Name)
-		}
+		nodes = fanout.Ask[map[string]service.Hour](ctx, s.peers.Ask, timeout, topicLastHours, body)
 	}
 	for i, r := range summary.Refusals {
-		hour := service.Hour{Until: request.Until, MissingNodes: missing}
-		for _, node := range nodes {
-			calls.AddHour(&hour, node[r.Service])
+		hour := service.Hour{Until: request.Until, MissingNodes: nodes.Missing()}
+		for _, node := range nodes.Successful() {
+			calls.AddHour(&hour, node.Value[r.Service])
 		}
 		calls.SetRate(&summary.Refusals[i], hour)
 	}
 }
 
 // localHours answers topicLastHours.
-func (s *Service) localHours(_ context.Context, body []byte) ([]byte, error) {
-	var r hoursRequest
-	if err := json.Unmarshal(body, &r); err != nil {
-		return nil, err
-	}
+func (s *Service) localHours(r hoursRequest) map[string]service.Hour {
 	hours := s.calls.Hours(r.Services, r.Until)
 	for name, hour := range hours {
 		hour.Since = s.started.UnixMilli()
 		hours[name] = hour
 	}
-	return json.Marshal(hours)
+	return hours
 }

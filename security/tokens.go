@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/errcode"
 	"jeton/security/account"
@@ -293,23 +292,19 @@ func tokenInfo(state *fsm.State, t *fsm.ServiceToken, now time.Time) TokenInfo {
 // gatherFileTokens asks every node for the account's tokens in its file.
 func (s *Service) gatherFileTokens(ctx context.Context, principal string) ([]FileToken, NodesHeader) {
 	nodes := map[string][]string{} // token name → node names
-	header := ask(ctx, s.peers, topicFileTokens, []byte(principal), func(m peer.Member, body []byte) error {
-		var names []string
-		if err := json.Unmarshal(body, &names); err != nil {
-			return err
+	responses := ask[[]string](ctx, s.peers, topicFileTokens, []byte(principal))
+	for _, r := range responses {
+		for _, name := range r.Value {
+			nodes[name] = append(nodes[name], r.Name)
 		}
-		for _, name := range names {
-			nodes[name] = append(nodes[name], m.Name)
-		}
-		return nil
-	})
+	}
 	tokens := make([]FileToken, 0, len(nodes))
 	for name, holders := range nodes {
 		slices.Sort(holders)
 		tokens = append(tokens, FileToken{Name: name, Nodes: holders})
 	}
 	slices.SortFunc(tokens, func(a, b FileToken) int { return cmp.Compare(a.Name, b.Name) })
-	return tokens, header
+	return tokens, nodesHeader(responses)
 }
 
 // minUnused is the shortest time that can be asked for: uses are recorded by the hour,

@@ -2,10 +2,9 @@ package security
 
 import (
 	"context"
-	"slices"
 	"time"
 
-	"jeton/cluster/peer"
+	"jeton/internal/fanout"
 	"jeton/security/internal/calls"
 	"jeton/security/internal/purge"
 )
@@ -57,16 +56,7 @@ func (s *Service) Purge(ctx context.Context) (more bool, err error) {
 // gatherUses makes every node record the uses that it would keep for up to a minute, and returns the
 // nodes that did not. A token's use is recorded once an hour, however often this is called.
 func (s *Service) gatherUses(ctx context.Context) (missing []string) {
-	return s.gather(ctx, topicNoteUses, nil)
-}
-
-// gather sends a request to all nodes, and returns the names of those that did not carry it out.
-func (s *Service) gather(ctx context.Context, topic string, body []byte) (missing []string) {
-	for _, failure := range ask(ctx, s.peers, topic, body, func(peer.Member, []byte) error { return nil }).Failures {
-		missing = append(missing, failure.Name)
-	}
-	slices.Sort(missing)
-	return missing
+	return ask[fanout.Raw](ctx, s.peers, topicNoteUses, nil).Missing()
 }
 
 // noteUsesNow has a separate context, because the change is the node's, not that of the caller who asks.

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/internal/fanout"
 )
 
 // Tolerance is how much two clocks may differ and still agree.
@@ -46,8 +47,7 @@ type Config struct {
 	Self string               // this node's id
 	Wall func() time.Time     // this machine's date
 	Boot func() time.Duration // keeps running while the machine sleeps
-	// Ask asks all members, including this node.
-	Ask func(ctx context.Context, topic string, body []byte) []peer.Answer
+	Ask  fanout.Broadcast
 	// File keeps the time that has been reached over a restart. Without that file, LastRun stands in.
 	File    string
 	LastRun time.Time
@@ -187,10 +187,8 @@ func (c *Clock) Run(ctx context.Context) {
 
 // compare updates the view. It returns false while the node knows no members.
 func (c *Clock) compare(ctx context.Context) bool {
-	asking, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
 	began := c.cfg.Boot()
-	answers := c.cfg.Ask(asking, Topic, []byte(askBelieved))
+	answers := fanout.Ask[fanout.Raw](ctx, c.cfg.Ask, askTimeout, Topic, []byte(askBelieved))
 	ended := c.cfg.Boot()
 	if len(answers) == 0 || ctx.Err() != nil || ended-began > Tolerance/2 { // the process was paused
 		return false
@@ -226,7 +224,7 @@ type poll struct {
 }
 
 // count dates each answer at the end of the poll, so that a slow answer makes no clock seem ahead.
-func (c *Clock) count(answers []peer.Answer, ended time.Duration) (p poll) {
+func (c *Clock) count(answers fanout.Responses[fanout.Raw], ended time.Duration) (p poll) {
 	older, votes := 0, false
 	for _, a := range answers {
 		if !a.Voter {
@@ -235,7 +233,7 @@ func (c *Clock) count(answers []peer.Answer, ended time.Duration) (p poll) {
 		p.voters++
 		votes = votes || a.ID == c.cfg.Self
 		var shown, believed time.Time
-		first, second, _ := bytes.Cut(a.Body, []byte(" "))
+		first, second, _ := bytes.Cut(a.Value, []byte(" "))
 		if peer.IsUnknownTopic(a.Err) {
 			older++
 		} else if a.Err == nil && shown.UnmarshalText(first) == nil {

@@ -13,6 +13,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/fanout"
 	"jeton/internal/integrity"
 )
 
@@ -33,7 +34,7 @@ type Config struct {
 	Release string // differs between releases
 	File    string // keeps with whom this node has agreed
 	State   *fsm.Machine
-	Ask     func(ctx context.Context, topic string, body []byte) []peer.Answer
+	Ask     fanout.Broadcast
 	Propose func(context.Context, fsm.Command) error
 	Leads   func() bool
 	// Diverged is called when it is certain that this node's state is the wrong one.

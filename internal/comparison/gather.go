@@ -2,13 +2,13 @@ package comparison
 
 import (
 	"context"
-	"encoding/json"
 	"maps"
 	"slices"
 	"strconv"
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/internal/fanout"
 )
 
 const (
@@ -29,20 +29,15 @@ type member struct {
 func (c *Comparer) gather(ctx context.Context, index uint64) (members []member) {
 	results := map[string]*result{} // a member may stop once it has answered
 	for began := time.Now(); ; {
-		asking, cancel := context.WithTimeout(ctx, askLimit)
-		answers := c.cfg.Ask(asking, Topic, strconv.AppendUint(nil, index, 10))
-		cancel()
+		answers := fanout.Ask[answer](ctx, c.cfg.Ask, askLimit, Topic, strconv.AppendUint(nil, index, 10))
 		waits := false
 		members = make([]member, len(answers))
 		for i, response := range answers {
-			var a answer
-			if response.Err == nil {
-				response.Err = json.Unmarshal(response.Body, &a)
-			}
+			a := response.Value
 			if a.Result != nil {
 				results[response.ID] = a.Result
 			}
-			members[i] = c.memberOf(response, a, results[response.ID])
+			members[i] = c.memberOf(response, results[response.ID])
 			waits = waits || a.Working && time.Since(began) < workLimit || a.Behind && time.Since(began) < behindLimit
 		}
 		if !waits || !sleep(ctx, askAgainAfter) {
@@ -51,7 +46,7 @@ func (c *Comparer) gather(ctx context.Context, index uint64) (members []member) 
 	}
 }
 
-func (c *Comparer) memberOf(response peer.Answer, a answer, r *result) member {
+func (c *Comparer) memberOf(response fanout.Response[answer], r *result) member {
 	m := member{Member: response.Member}
 	switch {
 	case r != nil && r.Level == c.cfg.State.Level():
@@ -60,9 +55,9 @@ func (c *Comparer) memberOf(response peer.Answer, a answer, r *result) member {
 		m.absence = "it runs a release that encodes the state differently; finish the upgrade"
 	case response.Err != nil:
 		m.absence = "it does not answer"
-	case a.Behind:
+	case response.Value.Behind:
 		m.absence = "it has not caught up with the leader"
-	case a.Working:
+	case response.Value.Working:
 		m.absence = "it has not finished in time"
 	default:
 		m.absence, m.skipped = "it has skipped this comparison", true

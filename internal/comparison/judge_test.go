@@ -7,6 +7,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/fanout"
 )
 
 // voter is the first of three voters. The other two always have the digest "usual".
@@ -31,7 +32,7 @@ func (v *voter) compare(digest string, othersLevel int) {
 	own := result{Level: fsm.Level, Lineage: v.history.lineageAt(1), Digests: map[string]string{"user": digest}}
 	theirs := result{Level: othersLevel, Lineage: "unchanged", Digests: map[string]string{"user": "usual"}}
 	memberWith := func(id string, r *result) member {
-		return v.memberOf(peer.Answer{Member: peer.Member{Node: peer.Node{ID: id}, Voter: true}}, answer{Result: r}, r)
+		return v.memberOf(fanout.Response[answer]{Member: peer.Member{Node: peer.Node{ID: id}, Voter: true}, Value: answer{Result: r}}, r)
 	}
 	v.judge(own, []member{memberWith("a", &own), memberWith("b", &theirs), memberWith("c", &theirs)})
 }

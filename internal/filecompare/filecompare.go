@@ -10,7 +10,6 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,6 +17,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/internal/fanout"
 	"jeton/internal/problem"
 	"jeton/internal/system/longlock"
 )
@@ -67,7 +67,7 @@ type Comparer struct {
 }
 
 // Compare returns a comparison that began at most maxAge before the call. ask sends Topic to all nodes.
-func (c *Comparer) Compare(ctx context.Context, maxAge time.Duration, ask func(ctx context.Context, key []byte) []peer.Answer) Result {
+func (c *Comparer) Compare(ctx context.Context, maxAge time.Duration, ask func(ctx context.Context, key []byte) fanout.Responses[Digests]) Result {
 	oldest := time.Now().Add(-maxAge)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -80,18 +80,14 @@ func (c *Comparer) Compare(ctx context.Context, maxAge time.Duration, ask func(c
 
 const incomplete = "the comparison of the nodes' files is incomplete: "
 
-func compare(answers []peer.Answer) (r Result) {
+func compare(answers fanout.Responses[Digests]) (r Result) {
 	if len(answers) == 0 {
 		r.skipped = append(r.skipped, problem.FilesUncompared.New(incomplete+"this node is not in a cluster yet", ""))
 	}
-	slices.SortFunc(answers, func(a, b peer.Answer) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(answers, func(a, b fanout.Response[Digests]) int { return cmp.Compare(a.Name, b.Name) })
 	byFile := map[string][]nodeFile{}
 	for _, a := range answers {
-		var d Digests
-		err, node := a.Err, a.Name
-		if err == nil {
-			err = json.Unmarshal(a.Body, &d)
-		}
+		d, err, node := a.Value, a.Err, a.Name
 		if err != nil || slices.Contains(d.Unreadable, Tokens) {
 			r.withoutTokens = append(r.withoutTokens, node)
 		}

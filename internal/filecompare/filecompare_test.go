@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/internal/fanout"
 )
 
 // answer is the response of a node whose tokens all have the same hash.
@@ -27,14 +28,14 @@ func all(string) bool { return true }
 func TestAnOlderNodeNeitherAgreesNorDiffers(t *testing.T) {
 	old := answer("b", 0, "")
 	old.Err = &peer.Refusal{Reason: peer.UnknownTopic}
-	c := compare([]peer.Answer{answer("a", 1, "x"), old}).Report("", all)
+	c := compare(fanout.Decode[Digests]([]peer.Answer{answer("a", 1, "x"), old})).Report("", all)
 	if c.Complete || c.Differing+c.Partial > 0 || !slices.Equal(c.Notes, []string{incomplete + "b runs an older release"}) {
 		t.Errorf("%+v", c)
 	}
 }
 
 func TestAReportOfManyEntriesIsShort(t *testing.T) {
-	r := compare([]peer.Answer{answer("a", 5000, "x"), answer("b", 3000, "y")})
+	r := compare(fanout.Decode[Digests]([]peer.Answer{answer("a", 5000, "x"), answer("b", 3000, "y")}))
 	c := r.Report("", all)
 	if c.Differing != 3000 || c.Partial != 2000 || len(c.Entries) != maxEntries || len(c.Warnings) != maxNamed+1 || len(c.Notes) != maxNamed+1 {
 		t.Errorf("%+v", c)
@@ -48,7 +49,7 @@ func TestARecentComparisonIsReusedAndEachHasANewKey(t *testing.T) {
 	var c Comparer
 	keys := map[string]bool{}
 	for _, maxAge := range []time.Duration{time.Hour, time.Hour, 0} {
-		c.Compare(t.Context(), maxAge, func(_ context.Context, key []byte) []peer.Answer {
+		c.Compare(t.Context(), maxAge, func(_ context.Context, key []byte) fanout.Responses[Digests] {
 			keys[string(key)] = true
 			return nil
 		})

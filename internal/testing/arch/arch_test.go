@@ -104,11 +104,11 @@ var rules = []rule{
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"internal/diskspace", "internal/comparison", "internal/integrity", "internal/system/longlock", "admin/backup", "internal/clocks", "internal/system/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/text/shell"},
+		ours: []string{"internal/diskspace", "internal/comparison", "internal/integrity", "internal/system/longlock", "admin/backup", "internal/clocks", "internal/system/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/fanout", "internal/text/shell"},
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"internal/diskspace", "internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/text/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/serviceca", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/text/timevalue", "internal/text/wildcard", "cluster/peer", "internal/text/shell", "security/trust", "security/workload", "internal/lending", "internal/outage", "internal/fleet"},
+		ours:    []string{"internal/diskspace", "internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/text/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/serviceca", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/text/timevalue", "internal/text/wildcard", "cluster/peer", "internal/fanout", "internal/text/shell", "security/trust", "security/workload", "internal/lending", "internal/outage", "internal/fleet"},
 		foreign: []string{"golang.org/x/sync/semaphore", "golang.org/x/sync/singleflight"},
 	},
 	{
@@ -134,11 +134,15 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/clocks",
-		ours: []string{"internal/integrity", "cluster/peer"},
+		ours: []string{"internal/integrity", "cluster/peer", "internal/fanout"},
+	},
+	{
+		pkg:  "internal/fanout",
+		ours: []string{"cluster/peer"},
 	},
 	{
 		pkg:  "internal/filecompare",
-		ours: []string{"internal/system/longlock", "cluster/peer"},
+		ours: []string{"internal/system/longlock", "cluster/peer", "internal/fanout"},
 	},
 	{
 		pkg:  "internal/finding",
@@ -231,7 +235,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/auditsearch",
-		ours: []string{"cluster/peer", "fsm", "security/audit"},
+		ours: []string{"cluster/peer", "internal/fanout", "fsm", "security/audit"},
 	},
 	{
 		pkg:  "security/internal/listing",
@@ -338,7 +342,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/comparison",
-		ours: []string{"cluster/peer", "fsm", "internal/integrity", "internal/system/localfile"},
+		ours: []string{"cluster/peer", "internal/fanout", "fsm", "internal/integrity", "internal/system/localfile"},
 	},
 	{
 		pkg:     "cmd/internal/apply",

@@ -36,8 +36,8 @@ func CheckQuery(q audit.Query) error {
 	return nil
 }
 
-// auditAnswer is a node's response to a search.
-type auditAnswer struct {
+// Response is a node's response to a search.
+type Response struct {
 	Off        bool              `json:"off,omitempty"`
 	Lines      []json.RawMessage `json:"lines"`
 	More       bool              `json:"more,omitempty"`
@@ -65,7 +65,7 @@ func Answer(ctx context.Context, searcher Searcher, body []byte) ([]byte, error)
 		return nil, errors.New("malformed search of the audit log")
 	}
 	if searcher == nil {
-		return json.Marshal(auditAnswer{Off: true})
+		return json.Marshal(Response{Off: true})
 	}
 	ctx, cancel := context.WithTimeout(ctx, SearchTime)
 	defer cancel()
@@ -74,7 +74,7 @@ func Answer(ctx context.Context, searcher Searcher, body []byte) ([]byte, error)
 		gaps = p.Prepare(ctx, q)
 	}
 	found, err := searcher.Search(ctx, q)
-	answer := auditAnswer{More: found.More, Unsearched: found.Unsearched, Gaps: append(found.Gaps, gaps...), Summaries: true}
+	answer := Response{More: found.More, Unsearched: found.Unsearched, Gaps: append(found.Gaps, gaps...), Summaries: true}
 	if err != nil {
 		answer.Error = err.Error()
 	}

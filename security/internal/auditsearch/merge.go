@@ -2,13 +2,13 @@ package auditsearch
 
 import (
 	"cmp"
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/fanout"
 	"jeton/security/audit"
 )
 
@@ -28,7 +28,7 @@ const (
 )
 
 // Merge returns the events in the answers to a query, and the nodes in the order of their names.
-func Merge(state *fsm.State, q audit.Query, answers []peer.Answer) (merged audit.Found, nodes []AuditNode) {
+func Merge(state *fsm.State, q audit.Query, answers fanout.Responses[Response]) (merged audit.Found, nodes []AuditNode) {
 	var all []audit.Found
 	for _, a := range answers {
 		found, node := readAuditAnswer(a, q, state.HasRecords(fsm.ServiceKind))
@@ -114,15 +114,11 @@ func (n *AuditNode) noteGaps(gaps []audit.Gap, since time.Time, replaced bool) {
 }
 
 // readAuditAnswer ignores what a node says about guards unless the cluster has services.
-func readAuditAnswer(a peer.Answer, q audit.Query, hasServices bool) (audit.Found, AuditNode) {
+func readAuditAnswer(a fanout.Response[Response], q audit.Query, hasServices bool) (audit.Found, AuditNode) {
 	is := func(status, problem string) AuditNode {
 		return AuditNode{Name: a.Name, Status: status, Problem: a.Name + " " + problem}
 	}
-	var answer auditAnswer
-	err := a.Err
-	if err == nil {
-		err = json.Unmarshal(a.Body, &answer)
-	}
+	answer, err := a.Value, a.Err
 	switch {
 	case peer.IsUnknownTopic(err):
 		return audit.Found{}, is(AuditOlder, "runs an older release, whose audit log cannot be searched from here: upgrade it, or read its files")
