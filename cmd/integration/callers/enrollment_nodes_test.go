@@ -193,8 +193,8 @@ func TestWithoutTLSOnlyEnrollingAgainRepairsRunningProcesses(t *testing.T) {
 
 		s.machine(s.ann.Succeeds("jeton token rotate shop/orders/a --enroll --grace 0").Stdout).Succeeds("jeton enroll " + guard)
 		time.Sleep(25 * time.Minute)
-		if status, body := s.get(s.proxyURL); status != http.StatusServiceUnavailable || !strings.Contains(body, "cannot log in") || !strings.Contains(body, proxy+"/url") {
-			s.Errorf("a proxy whose access token has expired answers %d %s", status, body)
+		if status, body, err := testkit.Get(s.T, s.proxyURL, ""); err != nil || status != http.StatusServiceUnavailable || !strings.Contains(body, "cannot log in") || !strings.Contains(body, proxy+"/url") {
+			s.Errorf("a proxy whose access token has expired answers %d %s, %v", status, body, err)
 		}
 		s.machine(s.ann.Succeeds("jeton token rotate shop/web/a --enroll --grace 0").Stdout).Succeeds("jeton enroll " + proxy)
 		time.Sleep(10 * time.Second)

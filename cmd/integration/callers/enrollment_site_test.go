@@ -97,21 +97,10 @@ func (s *site) serve(guardDir, proxyDir string) (call func(), stop func()) {
 	s.proxyURL = proxy.Ready()
 	return func() {
 		s.Helper()
-		if status, body := s.get(s.proxyURL); body != "shop/web" {
-			s.Fatalf("the service answers %d %s", status, body)
+		if status, body, err := testkit.Get(s.T, s.proxyURL, ""); err != nil || body != "shop/web" {
+			s.Fatalf("the service answers %d %s, %v", status, body, err)
 		}
 	}, func() { proxy.Stop(); guard.Stop() }
-}
-
-func (s *site) get(url string) (status int, body string) {
-	s.Helper()
-	resp, err := testkit.Client(s.T).Get(url)
-	if err != nil {
-		s.Fatal(err)
-	}
-	defer resp.Body.Close()
-	data, _ := io.ReadAll(resp.Body)
-	return resp.StatusCode, string(data)
 }
 
 const createService = "jeton service create shop/orders --rule web:accounts=shop/web"

@@ -46,7 +46,7 @@ func portMetrics(s shop) {
 		sample("requests_total", dead, `,result="service_unreachable"} 1`), sample("requests_total", dead, `,result="forwarded"} 0`),
 		sample("requests_total", "shop/none", `,result="login_failed"} 1`)).body
 
-	page := s.read("../../../docs/reference/metrics.md")
+	page := testkit.ReadFile(s.T, "../../../docs/reference/metrics.md")
 	for _, name := range regexp.MustCompile(`# TYPE (\w+)`).FindAllStringSubmatch(metrics, -1) {
 		if !strings.Contains(page, "`"+name[1]+"`") {
 			s.Errorf("docs/reference/metrics.md has no %s", name[1])
@@ -67,7 +67,7 @@ func revokedProxy(s shop) {
 	s.get("http://"+admin+"/livez").want(http.StatusOK, "")
 
 	// A pod that is not ready gets no requests, so the recovery must need none.
-	testkit.WriteFile(s.T, s.tokenFile, s.read(s.newToken("shop/web", "next")))
+	testkit.WriteFile(s.T, s.tokenFile, testkit.ReadFile(s.T, s.newToken("shop/web", "next")))
 	s.awaitStatus("http://"+admin+"/readyz", http.StatusOK)
 }
 

@@ -74,7 +74,7 @@ func environment(s shop) {
 	if os.Geteuid() != 0 { // root may read everything
 		script += "; cat /proc/$PPID/environ; true"
 	}
-	cmd, token := s.command(s.record(s.serve(describe), "")+"=0", "--", "sh", "-c", script), s.read(s.tokenFile)
+	cmd, token := s.command(s.record(s.serve(describe), "")+"=0", "--", "sh", "-c", script), strings.TrimSpace(testkit.ReadFile(s.T, s.tokenFile))
 	cmd.Env = append(cmd.Env, "JETON_TOKEN="+token, "COPY=Bearer "+token, "JETON_JWT=secret", "ACTIONS_ID_TOKEN_REQUEST_TOKEN=secret", "KEPT=1")
 	o := programtest.Finish(s.T, cmd)
 	if o.Code != 0 || !strings.Contains(o.Stdout, "KEPT=1") || !strings.Contains(o.Stdout, "JETON_URL=") {
@@ -121,9 +121,9 @@ func shortJobs(s shop) {
 			}
 		}
 	}
-	first := s.read(file)
+	first := testkit.ReadFile(s.T, file)
 	s.ahead.Store(int64(31 * time.Minute)) // a renewal is refused in the first half of a value's life
-	if runJobs(); s.read(file) == first {
+	if runJobs(); testkit.ReadFile(s.T, file) == first {
 		s.Fatal("the token was not renewed")
 	}
 	runJobs()

@@ -47,7 +47,7 @@ func TestGuardsAndProxiesFollowACARotation(t *testing.T) {
 			s.admin().Must(rotate...)
 			testkit.WriteFile(t, s.caFile, s.admin().Jeton("node", "ca").Stdout)
 		}
-		s.cluster.Trust([]byte(s.read(s.caFile)))
+		s.cluster.Trust([]byte(testkit.ReadFile(s.T, s.caFile)))
 		time.Sleep(20 * time.Second)
 		lines <- "x"
 		if n, err := stream.Body.Read(make([]byte, 1)); n != 1 {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -85,13 +84,6 @@ func (s shop) newToken(account, name string, flags ...string) (file string) {
 	file = filepath.Join(s.TempDir(), name+".token")
 	s.admin().Must(append([]string{"token", "create", account, name, "--output-file", file}, flags...)...)
 	return file
-}
-
-func (s shop) read(file string) string {
-	s.Helper()
-	data, err := os.ReadFile(file)
-	s.must(err)
-	return strings.TrimSpace(string(data))
 }
 
 // record creates a service that admits shop/web. more is empty, or further keys that begin with a comma.

@@ -38,7 +38,7 @@ func (s shop) getsNothing(http.ResponseWriter, *http.Request) {
 
 func (s shop) trusting(caFile string) *tls.Config {
 	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM([]byte(s.read(caFile)))
+	roots.AppendCertsFromPEM([]byte(testkit.ReadFile(s.T, caFile)))
 	return &tls.Config{RootCAs: roots}
 }
 

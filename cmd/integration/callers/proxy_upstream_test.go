@@ -54,10 +54,10 @@ func upstreamCA(s shop) {
 	server.EnableHTTP2, server.Config.ErrorLog = true, log.New(io.Discard, "", 0)
 	server.StartTLS()
 	file, service := s.caOf(server), s.record(server.URL, "")
-	right, wrong := s.read(file), string(s.cluster.CACert())
+	right, wrong := testkit.ReadFile(s.T, file), string(s.cluster.CACert())
 	s.admin().Must("account", "create", service)
 	guard := []string{"guard", service, "--token-file", s.newToken(service, "guard"), "--listen", "0", "--upstream", server.URL}
-	bearer := "Bearer " + s.read(s.tokenFile)
+	bearer := "Bearer " + strings.TrimSpace(testkit.ReadFile(s.T, s.tokenFile))
 
 	for _, args := range [][]string{guard, proxyArgs([]string{service + "=0", "--token-file", s.tokenFile})} {
 		s.admin().Jeton(append(args, "--upstream-cacert", s.tokenFile)...).Expect(s.T, 1, "", "contains no PEM certificate")

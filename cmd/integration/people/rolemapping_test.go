@@ -13,14 +13,6 @@ import (
 	"jeton/node/nodetest"
 )
 
-func writtenTo(t *testing.T, path, text string) string {
-	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 func TestAnAdministratorManagesRoleMappings(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -63,9 +55,9 @@ func mappingsFromFlags(t *testing.T, admin commandtest.Operator) {
 	admin.Exits(exit.OK, "role-mapping show mixed",
 		`{"all":[{"field":{"metadata.oidc(level)":["7","high",7]}},{"any":[{"field":{"groups":["a"]}},{"field":{"username":["ann"]}}]}]}`)
 
-	broken := writtenTo(t, filepath.Join(t.TempDir(), "rules.json"), "{\"field\":\n {\"username\": \"*\",}}")
+	broken := testkit.TempFile(t, "{\"field\":\n {\"username\": \"*\",}}")
 	admin.Has(admin.Jeton("role-mapping", "create", "broken", "--role", "viewer", "--rules-file", broken), exit.Failed, "line 2 has a trailing comma")
-	file := writtenTo(t, filepath.Join(t.TempDir(), "rules.json"), "\ufeff{\"field\":\r\n {\"username\": \"*\"}}\r\n")
+	file := testkit.TempFile(t, "\ufeff{\"field\":\r\n {\"username\": \"*\"}}\r\n")
 	admin.Has(admin.Jeton("role-mapping", "create", "All staff", "--role", "viewer", "--rules-file", file), exit.OK, "match everybody")
 	admin.Has(admin.Jeton("role-mapping", "show", "All staff"), exit.OK, "match everybody")
 	admin.Exits(exit.OK, "role-mapping list", "role mapping All staff: the [rules] match everybody")
@@ -88,7 +80,7 @@ func mappingsWithMistakes(_ *testing.T, admin commandtest.Operator) {
 func mappingsFromFiles(t *testing.T, admin commandtest.Operator) {
 	dir := t.TempDir()
 	apply := func(text string, flags ...string) []string {
-		writtenTo(t, filepath.Join(dir, "jeton.yml"), text)
+		testkit.WriteFile(t, filepath.Join(dir, "jeton.yml"), text)
 		return append([]string{"apply", "--yes", "-f", dir}, flags...)
 	}
 	admin.Has(admin.Jeton(apply("accounts: {shop/web: {}}", "--prune")...), exit.OK, "0 to delete")
@@ -107,7 +99,8 @@ role_mappings:
 	admin.Has(admin.Jeton(apply(file)...), exit.OK, "+ role mapping staff", "match everybody", "role nobodys does not exist", "ENABLES it", `["042","7"]`, "0 to delete")
 	admin.Has(admin.Jeton(apply(file)...), exit.OK, "No changes", "match everybody")
 
-	skipped := writtenTo(t, filepath.Join(dir, "more.yml.txt"), "role_mappings: {mixed: {}}")
+	skipped := filepath.Join(dir, "more.yml.txt")
+	testkit.WriteFile(t, skipped, "role_mappings: {mixed: {}}")
 	admin.Has(admin.Jeton(apply(file, "--prune")...), exit.Failed, "more.yml.txt", "is not read")
 	if err := os.Remove(skipped); err != nil {
 		t.Fatal(err)

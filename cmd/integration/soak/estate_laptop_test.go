@@ -4,16 +4,13 @@ package soak_test
 
 import (
 	"fmt"
-	"io"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/spec"
-	"jeton/internal/testing/testkit"
 )
 
 // A laptop is where a person runs `jeton proxy --as-me`. Its token is the stored session, and its stop is nil
@@ -22,8 +19,6 @@ type laptop struct {
 	holder
 	session spec.Session
 }
-
-var challenge = regexp.MustCompile(`challenge=\S+\n`)
 
 func (e *estate) openLaptop() {
 	e.laptop = &laptop{holder: holder{
@@ -64,19 +59,11 @@ func (e *estate) signInAtLaptop() {
 
 func (e *estate) logInWithBrowser(environ []string, name string, groups []string) reply {
 	e.tally.saw("jeton login")
-	var output testkit.Log
-	stdin, typed := io.Pipe()
-	exited := make(chan int, 1)
-	go func() {
-		defer stdin.Close()
-		exited <- commandtest.Run(e.t, []string{"jeton", "login", "--no-browser"}, stdin, &output, &output, environ)
-	}()
-	testkit.Eventually(e.t, "the address of the sign-in", func() bool { return challenge.MatchString(output.String()) || len(exited) > 0 })
-	if query := challenge.FindString(output.String()); query != "" {
-		_, _ = fmt.Fprintln(typed, e.browse(strings.TrimSpace(query), name, groups)) // the exit code tells
+	login := commandtest.NewTerminal(e.t, environ...).Begin("login", "--no-browser")
+	if _, query, ok := strings.Cut(login.AddressIfAny(), "?"); ok {
+		login.Paste(e.browse(query, name, groups))
 	}
-	e.must(typed.Close())
-	return reply{ok: <-exited == 0, text: output.String()}
+	return reply{ok: login.Wait() == 0, text: login.Screen.String()}
 }
 
 // allHolders includes the laptop, once there is one.

@@ -35,12 +35,18 @@ var printedAddress = regexp.MustCompile(`(?m)^http\S+\n`)
 // Address waits until the command has printed a page to open, and returns its URL.
 func (d *Dialog) Address() string {
 	d.t.Helper()
-	testkit.Eventually(d.t, "the command to print an address", func() bool { return printedAddress.MatchString(d.Screen.String()) || d.HasEnded() })
-	address := printedAddress.FindString(d.Screen.String())
+	address := d.AddressIfAny()
 	if address == "" {
 		d.t.Fatalf("no address in %s", &d.Screen)
 	}
-	return strings.TrimSpace(address)
+	return address
+}
+
+// AddressIfAny is like Address, but returns "" if the command exits without printing a URL.
+func (d *Dialog) AddressIfAny() string {
+	d.t.Helper()
+	testkit.Eventually(d.t, "the command to print an address", func() bool { return printedAddress.MatchString(d.Screen.String()) || d.HasEnded() })
+	return strings.TrimSpace(printedAddress.FindString(d.Screen.String()))
 }
 
 // Paste enters a line as people copy it from a page: with a space before it, and CRLF after it.
@@ -51,14 +57,19 @@ func (d *Dialog) Paste(line string) {
 	}
 }
 
-// HasEnded reports whether the command has exited. It must be called before Ends.
+// HasEnded reports whether the command has exited. It must be called before Wait or Ends.
 func (d *Dialog) HasEnded() bool { return len(d.code) > 0 }
+
+// Wait closes the input, and returns the exit code.
+func (d *Dialog) Wait() int {
+	d.keyboard.Close()
+	return <-d.code
+}
 
 // Ends closes the input, and returns the screen. The command must exit with the code, and print all the parts.
 func (d *Dialog) Ends(code int, parts ...string) string {
 	d.t.Helper()
-	d.keyboard.Close()
-	if got := <-d.code; got != code {
+	if got := d.Wait(); got != code {
 		d.t.Fatalf("exit code %d, want %d: %s", got, code, &d.Screen)
 	}
 	testkit.WantIn(d.t, d.Screen.String(), parts...)
