@@ -3,12 +3,12 @@ package admin
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"time"
 
 	"jeton/cluster/peer"
 	"jeton/internal/clustersettings"
+	"jeton/internal/fanout"
 	"jeton/internal/integrity"
 	"jeton/internal/person"
 	"jeton/internal/problem"
@@ -183,16 +183,11 @@ func whySilent(m peer.Member, health peer.MemberHealth, err error) problem.Probl
 // reports asks every member about itself, and returns the results by id.
 func (s *Service) reports(ctx context.Context) (security.NodesHeader, map[string]nodeInfo) {
 	answers, reports := s.surveyed(ctx, 0), map[string]nodeInfo{}
-	for _, a := range answers {
-		reports[a.ID] = nodeInfo{err: a.Err}
+	for _, r := range fanout.Decode[nodeInfo](answers) {
+		r.Value.err = r.Err
+		reports[r.ID] = r.Value
 	}
-	header := security.Tally(answers, func(m peer.Member, body []byte) error {
-		var n nodeInfo
-		n.err = json.Unmarshal(body, &n)
-		reports[m.ID] = n
-		return n.err
-	})
-	return header, reports
+	return security.Tally(answers, func(m peer.Member, _ []byte) error { return reports[m.ID].err }), reports
 }
 
 // Metrics returns nil if the caller may read the node's metrics. The metrics themselves

@@ -3,8 +3,10 @@ package admin
 import (
 	"errors"
 	"reflect"
+	"slices"
 	"testing"
 
+	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
 	"jeton/internal/problem"
@@ -54,6 +56,19 @@ func TestTheNodesAreListedByNameWithWhatTheyAnswer(t *testing.T) {
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("nodes\n%+v, want\n%+v", got, want)
+	}
+}
+
+func TestProblemsReachOtherNodesWhateverTheirWords(t *testing.T) {
+	w := newWorld(t)
+	leader, sick := w.node(), w.node()
+	stalled, later := problem.DiskStalled.At("node-1", "reworded", ""), problem.Problem{Code: "of_a_later_release", Node: "node-1", Cause: "a; b. c"}
+	sick.report = func() NodeReport {
+		return NodeReport{Problems: []problem.Problem{later}, Warnings: []string{later.Cause}}
+	}
+	leader.Peers.LeaderReport = &peer.Overview{Members: map[string]peer.MemberHealth{"id-1": {Problem: stalled}}}
+	if got := leader.nodes(t.Context()).Problems; !slices.Equal(got, []problem.Problem{stalled, later}) {
+		t.Errorf("got %#v", got)
 	}
 }
 

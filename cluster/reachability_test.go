@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/problem"
 	"jeton/internal/testing/testkit"
 )
 
@@ -67,6 +68,9 @@ func TestAMemberThatCannotCallItsLeaderIsUnhealthy(t *testing.T) {
 		s.answers["other"] = reported{Status: Status{LastIndex: 1, Uncallable: ms}}
 		if got := s.stats("other").LastContact >= 0; got != healthy {
 			t.Errorf("calls have failed for %s: healthy %v", time.Duration(ms)*time.Millisecond, got)
+		}
+		if why := s.whyUnhealthy("other"); why.Is(problem.LeaderLink) == healthy {
+			t.Errorf("calls have failed for %d ms, and the cause is: %s", ms, why)
 		}
 	}
 }

@@ -181,8 +181,8 @@ func TestCountsSayThatANodeIsMissing(t *testing.T) {
 		mustPut(t, leader, orders, `{}`)
 		ann := signedIn(t, leader, "elastic", nodetest.Password)
 		lost.Drop()
-		for _, page := range []string{"", "services", ordersPage} {
-			ann.expect(200, "the latest calls at "+lost.Name+" are missing")(ann.open(page))
+		for page, want := range map[string]string{"": "latest calls are missing", "services": "the latest calls at " + lost.Name + " are missing", ordersPage: lost.Name + " did not report"} {
+			ann.expect(200, want)(ann.open(page))
 		}
 	})
 }

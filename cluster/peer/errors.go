@@ -2,7 +2,8 @@ package peer
 
 import (
 	"errors"
-	"strings"
+
+	"jeton/internal/problem"
 )
 
 // The errors of operations that need the cluster. "Refused" (nothing happened) and
@@ -38,7 +39,7 @@ func IsUnknownTopic(err error) bool { return errors.Is(err, ErrUnknownTopic) }
 
 // Is matches ErrUnknownTopic by its text, because older releases send that refusal without a subcode.
 func (r *Refusal) Is(target error) bool {
-	return target == ErrUnknownTopic && strings.HasPrefix(r.Reason, UnknownTopic)
+	return target == ErrUnknownTopic && problem.IsUnknownTopic(r.Reason)
 }
 
 // NotYet is a refusal that may change with time or through a person: the question may be

@@ -47,9 +47,12 @@ func (f Finding) MarshalJSON() ([]byte, error) {
 // Advice returns the remedy with its command.
 func (f Finding) Advice() string { return join(": ", f.Remedy, f.Command) }
 
-// Sentence returns the finding as one line, without its title.
+// Sentence returns the finding as one line. It leaves out the title, unless the cause refers to it.
 func (f Finding) Sentence() string {
-	return join("; ", f.Cause, join("; ", f.Effects...), f.Advice(), f.Dismissal)
+	if f.Code == nodeMissing {
+		f.Cause = f.Title + ": " + f.Cause
+	}
+	return join("; ", f.Cause, f.Advice(), strings.Join(f.Effects, "; "), f.Dismissal)
 }
 
 // List has findings, the most urgent first.

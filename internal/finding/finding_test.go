@@ -1,13 +1,17 @@
 package finding
 
 import (
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"jeton/internal/fleet"
 	"jeton/internal/person"
 	"jeton/internal/problem"
+	"jeton/internal/testing/testkit"
 	"jeton/internal/text/shell"
 	"jeton/security/service"
 )
@@ -75,7 +79,7 @@ func TestEachProblemHasOneFindingThatNamesIt(t *testing.T) {
 	}{
 		{"a read replica is unhealthy and late",
 			Facts{Problems: problem.FromHealth("", []string{"far has been late for 12s, recently by up to 1s: it is overloaded"}, map[string]string{"far": "unwell"})},
-			[]string{"critical: far is unhealthy", "warning: far is overloaded or was paused"}},
+			[]string{"critical: far is unhealthy", "warning: far has been late for some time"}},
 		{"there is no leader",
 			Facts{Problems: problem.FromHealth("this node cannot reach a leader. a is unreachable: it is down. the clock of c is ahead; use NTP", nil, map[string]string{"a": "silent", "b": "silent"})},
 			[]string{"critical: the cluster has no leader", "critical: a does not respond", "critical: b does not respond", "warning: the clock of c is wrong"}},
@@ -93,6 +97,18 @@ func TestEachProblemHasOneFindingThatNamesIt(t *testing.T) {
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("when %s, the findings are %q, want %q", c.when, got, c.want)
+		}
+	}
+}
+
+func TestTheManualListsEveryCode(t *testing.T) {
+	manual := testkit.ReadFile(t, "../../docs/reference/status.md")
+	sources, _ := filepath.Glob("*.go") // the pattern is valid
+	for _, path := range append(sources, "../problem/problem.go", "../fleet/findings.go") {
+		for _, match := range regexp.MustCompile(`(?:Code: |Kind{|Critical, |Warning, |Notice, )"(\w+)",`).FindAllStringSubmatch(testkit.ReadFile(t, path), -1) {
+			if !strings.Contains(manual, "`"+match[1]+"`") {
+				t.Errorf("the manual lacks the code %s of %s", match[1], path)
+			}
 		}
 	}
 }

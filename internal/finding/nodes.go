@@ -43,14 +43,15 @@ func (a *assessment) checkProblems() {
 		lacking[node] = append(lacking[node], "latest calls")
 	}
 	for _, node := range slices.Sorted(maps.Keys(lacking)) {
-		parts := strings.Join(slices.Compact(lacking[node]), " and ")
+		names := slices.Compact(lacking[node])
+		parts := join(" and ", strings.Join(names[:len(names)-1], ", "), names[len(names)-1])
+		gap := "this report is incomplete, because that node's " + parts + " are missing"
 		if i, explained := a.silent[node]; explained {
-			a.found[i].Effects = []string{"this report is incomplete, because its " + parts + " are missing"}
+			a.found[i].Effects = []string{gap}
 			continue
 		}
 		a.silent[node] = len(a.found)
-		a.add(Finding{Code: nodeMissing, Node: node, Severity: Warning, Title: node + " did not report", Remedy: "start or reconnect that node",
-			Cause: "this report is incomplete, because the " + parts + " at " + node + " are missing"})
+		a.add(Finding{Code: nodeMissing, Node: node, Severity: Warning, Title: node + " did not report", Cause: gap, Remedy: "start or reconnect it"})
 	}
 }
 

@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// This file has all of this module's matching of what nodes say. Nodes up to release a248c1ed send only sentences.
-// Those sentences are final, so a new kind of problem needs nothing here.
+// This file has all of this module's matching of what nodes say. Earlier nodes, such as those of 0.7.0, send no codes.
+// Their sentences are final, so a new kind of problem needs nothing here.
 
 // oldSentences has the beginning of each sentence. A group captures the node's name.
 var oldSentences = []struct {
@@ -100,3 +100,6 @@ func SplitSentence(sentence string, dismisses bool) (cause, remedy, dismissal st
 	}
 	return cause, remedy, ""
 }
+
+// IsUnknownTopic reports whether a node has refused a peer's request because its release lacks the topic.
+func IsUnknownTopic(reason string) bool { return strings.HasPrefix(reason, "unknown topic") }

@@ -111,9 +111,9 @@ var (
 	Repaired     = Kind{"node_repaired", Warning, "NODE has repaired itself"}
 	ClockWrong   = Kind{"clock_wrong", Warning, "the clock of NODE is wrong"}
 	ClockLeap    = Kind{"clock_leap", Warning, "NODE doubts the date"}
-	DiskLow      = Kind{"disk_low", Warning, "the disk of NODE is nearly full"}
+	DiskLow      = Kind{"disk_low", Warning, "the disk of path.data at NODE is nearly full"}
 	BackupsFail  = Kind{"backups_fail", Warning, "scheduled backups fail at NODE"}
-	Late         = Kind{"node_late", Warning, "NODE is overloaded or was paused"}
+	Late         = Kind{"node_late", Warning, "NODE has been late for some time"}
 	BootstrapOn  = Kind{"bootstrap_on", Warning, "NODE was started with --bootstrap"}
 	LevelLimited = Kind{"level_limited", Warning, "NODE has node.max_feature_level set"}
 	ClientSecret = Kind{"sso_client_secret", Warning, "the client secret at NODE seems wrong"}

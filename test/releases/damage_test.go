@@ -57,6 +57,22 @@ func TestThisBuildAndTheLatestReleaseRepairEachOthersNodes(t *testing.T) {
 	}
 }
 
+func TestThisBuildAndTheLatestReleaseReportEachOthersProblems(t *testing.T) {
+	old, next := release(t, latestRelease), current(t)
+	nodes := newCluster(t, old)
+	nodes[2].stop()
+	nodes[2].start(next)
+	for _, n := range nodes[1:] {
+		must(t, os.WriteFile(n.path("data", "node.key"), []byte("damaged"), 0o600))
+		n.process.WaitLogged("will not start again")
+		defer n.process.ForgetLog() // the damage is real
+	}
+	for _, n := range nodes[1:] {
+		n.commands(next, []step{{"status", "critical: node1 has a damaged file"}, {"status", "critical: node2 has a damaged file"}})
+		n.commands(old, []step{{"status", "at node1, "}, {"status", "at node2, "}})
+	}
+}
+
 func TestANodeThatFindsDamageAmongNodesOfTheSixthReleaseAsksToBeReplaced(t *testing.T) {
 	nodes := newCluster(t, release(t, sixthRelease))
 	n := nodes[1]

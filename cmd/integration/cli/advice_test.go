@@ -1,36 +1,13 @@
 package cli_test
 
 import (
-	"maps"
-	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
-	"regexp"
 	"strings"
 	"testing"
 
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
-	"jeton/node/nodetest"
 )
-
-// editingProxy starts a proxy that lets edit change each response of the node, and returns the proxy's URL.
-func editingProxy(t *testing.T, n *nodetest.Node, edit func(header http.Header, body string) string) string {
-	target, _ := url.Parse(n.URL())
-	proxy := &httputil.ReverseProxy{Transport: testkit.Transport(t), Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }}
-	return testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r.Header.Del("Accept-Encoding")
-		response := httptest.NewRecorder()
-		proxy.ServeHTTP(response, r)
-		maps.Copy(w.Header(), response.Header())
-		w.Header().Del("Content-Length")
-		body := edit(w.Header(), response.Body.String())
-		w.WriteHeader(response.Code)
-		_, _ = w.Write([]byte(body))
-	})).URL
-}
 
 func TestAdviceFollowsTheCodeOfAnError(t *testing.T) {
 	t.Parallel()
@@ -39,14 +16,8 @@ func TestAdviceFollowsTheCodeOfAnError(t *testing.T) {
 		o.Succeeds("role create team --manage shop/*")
 		o.Succeeds("user create ann --role team --role typo")
 		o.Succeeds("service create shop/orders --service-url https://orders.example")
-		message := regexp.MustCompile(`("(?:reason|error|error_description)":)"[^"]* [^"]*"`)
-		reworded := o.With("JETON_URL=" + editingProxy(t, o.Node, func(_ http.Header, body string) string {
-			return message.ReplaceAllString(body, `$1"reworded"`)
-		}))
-		oldNode := o.With("JETON_URL=" + editingProxy(t, o.Node, func(header http.Header, body string) string {
-			header.Del("X-Jeton-Error")
-			return body
-		}))
+		reworded := o.Through(o.Node.URL(), testkit.Transport(t), commandtest.Reword)
+		oldNode := o.Through(o.Node.URL(), testkit.Transport(t), commandtest.WithoutCodes)
 		file := func(content string) string { return "'" + testkit.TempFile(t, content) + "'" }
 		web, asAnn := o.Tokens["shop/web"], " --user ann --password-file -"
 		for _, mistake := range [][2]string{

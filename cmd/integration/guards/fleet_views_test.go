@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/finding"
 	"jeton/internal/reason"
 	"jeton/internal/testing/story"
@@ -150,6 +151,7 @@ func TestEveryViewShowsTheSameFindingsAndTheirRemediesWork(t *testing.T) {
 				f := e.wantFirst(broken.severity, broken.title, broken.state)
 				testkit.WantIn(e.T, f.Remedy, broken.advice, f.Command)
 				e.compareLimitedViews()
+				testkit.WantIn(e.T, e.codesThrough(commandtest.WithoutCodes), e.codes())
 				if f.Command != "" {
 					e.enter(strings.TrimPrefix(f.Command, "jeton "))
 				}
@@ -390,6 +392,10 @@ func (e *estate) compareViews() finding.Report {
 	time.Sleep(lostAfter) // guards report their calls every few seconds
 	r := e.compareOverviews("is well")
 	verdict, own := r.Services[orders], r.Findings.About(orders)
+	if i := slices.IndexFunc(r.Findings, func(f finding.Finding) bool { return f.Code == "node_unreachable" }); i >= 0 {
+		// A service's views do not know why a node is missing.
+		own = append(own, finding.Finding{Severity: finding.Warning, Title: r.Findings[i].Node + " did not report"})
+	}
 	e.wantFindings(e.Printed(0, "service", "show", orders), string(verdict.State), own)
 	e.wantFindings(e.page("service?service="+orders), orders+" "+verdict.State.Phrase(), own)
 
@@ -412,7 +418,8 @@ func (e *estate) wantFindings(view, headline string, list finding.List) {
 		if f.Severity != finding.Notice {
 			parts = append(parts, string(f.Severity), f.Title)
 		}
-		parts = append(parts, f.Cause, f.Remedy, f.Dismissal)
+		parts = append(parts, f.Cause, f.Remedy)
+		parts = append(append(parts, f.Effects...), f.Dismissal)
 	}
 	e.wantInOrder(view, slices.Compact(parts)...) // a title can be the whole cause
 	if shown := len(severities.FindAllString(view, -1)); shown != len(list) {

@@ -107,7 +107,7 @@ func (c company) anotherAccount(t *testing.T) {
 func (c company) issuerWithAPath(t *testing.T) {
 	const warning = "oauth.issuer has the path /auth"
 	c.admin(t).Begin("settings", "set", "oauth.issuer="+public+"/auth").Ends(0, "warning: "+warning)
-	if out := c.admin(t).Begin("status").Ends(0); strings.Count(out, "warning: "+warning) != 1 {
+	if out := c.admin(t).Begin("status").Ends(0); strings.Count(out, warning) != 1 {
 		t.Errorf("want one warning in %s", out)
 	}
 	b := c.browser(t)
