@@ -190,11 +190,11 @@ func (info *NodesInfo) restartRisk(voters, answering int) problem.Problem {
 			fragile = append(fragile, n.Name)
 		}
 	}
-	if voters == 1 || 2*(answering-len(fragile)) > voters { // a single node's own problem says it all
+	if voters == 1 || 2*(answering-len(fragile)) > voters { // a single node's own problem already says this
 		return problem.Problem{}
 	}
-	return problem.MajorityAtRisk.New("the cluster has no majority without voters that may not start again: "+strings.Join(fragile, ", "),
-		"restart no node until their files are intact, and keep a backup from 'jeton backup save'")
+	return problem.MajorityAtRisk.New("the majority depends on voters that may not start again: "+strings.Join(fragile, ", "),
+		"stop no running voter until their files are intact, and take a backup with 'jeton backup save'")
 }
 
 // Resilience is how many members the cluster can lose, as reported by the leader.

@@ -136,7 +136,7 @@ func (s *Service) nodes(ctx context.Context) NodesInfo {
 		r, asked := reports[m.ID]
 		n := Node{Member: m, Answers: asked && r.err == nil, NodeStats: r.NodeStats, Index: r.Index, Level: r.Level, Problem: r.problem(m.Name)}
 		if health := overview.Members[m.ID]; !n.Answers {
-			n.NodeStats, n.diagnosis = NodeStats{CPUPercent: -1, RAMPercent: -1, HeapPercent: -1}, whySilent(m, health, r.err)
+			n.NodeStats, n.diagnosis = NodeStats{CPUPercent: -1, RAMPercent: -1, HeapPercent: -1}, whyUnreachable(m, health, r.err)
 			n.Unreachable = n.diagnosis.String()
 		} else if health.Damage == "" { // a damaged member that answers has resumed
 			n.diagnosis = health.Problem
@@ -168,8 +168,8 @@ func (s *Service) nodes(ctx context.Context) NodesInfo {
 	return info
 }
 
-// whySilent explains why a member has not answered. A damaged member has told the leader why.
-func whySilent(m peer.Member, health peer.MemberHealth, err error) problem.Problem {
+// whyUnreachable explains why a member has not answered. A damaged member has told the leader why.
+func whyUnreachable(m peer.Member, health peer.MemberHealth, err error) problem.Problem {
 	switch {
 	case health.Damage == "":
 		return unreachable.Explain(m.Name, m.TransportAddress, err)

@@ -91,6 +91,8 @@ func totalsOf(facts finding.Facts, accounts int) (totals []total) {
 	add(finding.OfBudgets, "Service accounts", "accounts", accounts)
 	add(finding.OfTokens, "Tokens", "tokens", facts.Tokens.Total)
 	add(finding.OfTrusts, "Trusts", "trusts", trusts)
-	add(finding.OfTrusts, "Issuers", "issuers", len(facts.Issuers))
+	if facts.Has(finding.OfTrusts) || len(facts.Issuers) > 0 { // a role may grant only the issuers
+		totals = append(totals, total{"Issuers", "issuers", len(facts.Issuers)})
+	}
 	return totals
 }

@@ -8,7 +8,7 @@ import (
 
 // facts responds with everything from which jeton status derives its findings.
 func (s *server) facts(ctx context.Context, r *request) (answer, error) {
-	g := gather.Gatherer{Admin: s.admin, Security: s.security, Who: r.who}
+	g := gather.Gatherer{Admin: s.admin, Security: s.security, Who: r.who, TakeTurn: s.takeTurn}
 	if err := g.ReadNodes(ctx); err != nil {
 		return answer{}, err
 	}

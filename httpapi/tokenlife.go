@@ -101,6 +101,9 @@ func (s *server) expiringCredentials(ctx context.Context, r *request, text strin
 	if err != nil {
 		return answer{}, err
 	}
+	if within <= 0 {
+		return answer{}, illegalArgument("[expires_within] must be a positive time, such as [30d]")
+	}
 	count, tokens, err := s.security.ExpiringCredentials(ctx, r.who, within)
 	return long(object{{"count", count}, {"credentials", credentialsOf(tokens)}}), err
 }

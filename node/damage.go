@@ -194,7 +194,11 @@ func (n *Node) remainingDamage() *integrity.Damage {
 // integrityProblem says why the cluster must not be green because of this node's data.
 func (n *Node) integrityProblem() problem.Problem {
 	if damage := n.remainingDamage(); damage != nil {
-		return problem.Damaged.At(n.Name(), fmt.Sprintf("at %s, %s; the node works, but may not start again", n.Name(), damage), "see "+integrity.Runbook+" before you restart it")
+		remedy := "see " + integrity.Runbook + " before you restart it"
+		if damage == n.findings.identity.Load() {
+			remedy = "delete that file while the node runs, so that the node writes it back; " + remedy
+		}
+		return problem.Damaged.At(n.Name(), fmt.Sprintf("at %s, %s; the node works, but may not start again", n.Name(), damage), remedy)
 	}
 	if kinds := n.comparer.Differences(); kinds != nil {
 		return problem.Diverged.At(n.Name(), fmt.Sprintf("the state of %s differs from that of other nodes, in %s", n.Name(), strings.Join(kinds, ", ")),

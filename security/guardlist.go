@@ -36,7 +36,7 @@ func (s *Service) ListGuards(ctx context.Context, who Identity) (service.Guards,
 			}
 		}
 	}
-	list.Outages = s.listOutages(ctx, visible, list.Complete)
+	list.Outages, list.OutageNodes = s.listOutages(ctx, visible, list.Complete)
 	slices.Sort(list.MissingNodes)
 	slices.SortFunc(list.Guards, func(a, b service.Guard) int {
 		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Node, b.Node), cmp.Compare(a.Since, b.Since))

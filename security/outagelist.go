@@ -13,13 +13,23 @@ import (
 
 // listOutages asks the members which services may run on their outage time. reachable says whether all of them
 // have just answered.
-func (s *Service) listOutages(ctx context.Context, visible visible, reachable bool) []service.Outage {
+func (s *Service) listOutages(ctx context.Context, visible visible, reachable bool) (outages []service.Outage, nodes []string) {
 	state := s.state.Current()
 	if !state.Outages().InUse() {
-		return nil
+		return nil, nil
 	}
 	exposures, _ := s.proposer.exposures(ctx, state, state.LastRevocation(), reachable)
-	return s.outagesIn(state, visible, exposures)
+	for _, e := range exposures {
+		if e.Guard || e.Service == outage.Others || !visible.has(e.Service) {
+			continue
+		}
+		name := "*"
+		if m, isMember := state.Member(e.Row); isMember {
+			name = m.Name
+		}
+		nodes = append(nodes, name)
+	}
+	return s.outagesIn(state, visible, exposures), slices.Compact(slices.Sorted(slices.Values(nodes)))
 }
 
 // LocalOutages is the Outages of ListGuards as this node knows them without asking. It is for its metrics.

@@ -370,7 +370,7 @@ func (s *Service) ExpiringCredentials(ctx context.Context, who Identity, within 
 		return 0, nil, err
 	}
 	search, state, now := TokenSearch{ExpiresWithin: within}, s.state.Current(), s.now()
-	return s.listCredentials(ctx, visible, 0, func(t *fsm.ServiceToken) bool { return within > 0 && search.selects(state, t, now) })
+	return s.listCredentials(ctx, visible, 0, func(t *fsm.ServiceToken) bool { return search.selects(state, t, now) })
 }
 
 func (s *Service) listCredentials(ctx context.Context, visible visible, unusedFor time.Duration, wanted func(*fsm.ServiceToken) bool) (count int, tokens iter.Seq[TokenInfo], err error) {

@@ -111,14 +111,14 @@ type assessment struct {
 	Style
 	found    List
 	activity map[string]activity // by service
-	silent   map[string]int      // for each node that does not respond, the index of its finding
+	ofNode   map[string]int      // the index of the finding about a node's state; * stands for removed nodes
 }
 
 func (a *assessment) add(f Finding) { a.found = append(a.found, f) }
 
 // Assess judges the facts.
 func Assess(facts Facts, style Style) Report {
-	a := assessment{Facts: facts, Style: style, found: List{}, activity: activities(facts), silent: map[string]int{}}
+	a := assessment{Facts: facts, Style: style, found: List{}, activity: activities(facts), ofNode: map[string]int{}}
 	a.checkProblems()
 	a.checkNodes()
 	a.checkProvider()

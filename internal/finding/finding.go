@@ -30,11 +30,17 @@ type Finding struct {
 	// Dismissal says how to end the finding without a repair.
 	Dismissal string `json:"dismissal,omitempty"`
 	// Effects are further consequences of the same cause.
-	Effects  []string `json:"effects,omitempty"`
+	Effects  []Effect `json:"effects,omitempty"`
 	Services []string `json:"services,omitempty"`
 	Page     string   `json:"-"` // the console's page with the details
 
 	state State // what Services become, unless the finding is a notice
+}
+
+// Effect is a consequence of a finding's cause. It has the code that it would have as a separate finding.
+type Effect struct {
+	Code string `json:"code"`
+	Text string `json:"text"`
 }
 
 // MarshalJSON writes the remedy with its command, because the remedy alone is not a whole sentence.
@@ -47,12 +53,21 @@ func (f Finding) MarshalJSON() ([]byte, error) {
 // Advice returns the remedy with its command.
 func (f Finding) Advice() string { return join(": ", f.Remedy, f.Command) }
 
+// Lines returns the texts below the title, some of which may be empty.
+func (f Finding) Lines() []string {
+	lines := []string{f.Cause, f.Advice()}
+	for _, e := range f.Effects {
+		lines = append(lines, e.Text)
+	}
+	return append(lines, f.Dismissal)
+}
+
 // Sentence returns the finding as one line. It leaves out the title, unless the cause refers to it.
 func (f Finding) Sentence() string {
 	if f.Code == nodeMissing {
 		f.Cause = f.Title + ": " + f.Cause
 	}
-	return join("; ", f.Cause, f.Advice(), strings.Join(f.Effects, "; "), f.Dismissal)
+	return join("; ", f.Lines()...)
 }
 
 // List has findings, the most urgent first.

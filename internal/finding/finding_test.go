@@ -83,6 +83,15 @@ func TestEachProblemHasOneFindingThatNamesIt(t *testing.T) {
 		{"there is no leader",
 			Facts{Problems: problem.FromHealth("this node cannot reach a leader. a is unreachable: it is down. the clock of c is ahead; use NTP", nil, map[string]string{"a": "silent", "b": "silent"})},
 			[]string{"critical: the cluster has no leader", "critical: a does not respond", "critical: b does not respond", "warning: the clock of c is wrong"}},
+		{"a dead node is being removed",
+			Facts{Problems: []problem.Problem{problem.Leaving.At("a", "", "")}, Guards: service.Guards{MissingNodes: []string{"a"}}},
+			[]string{"warning: a is leaving"}},
+		{"one node has shut down, and a removed node may admit callers",
+			Facts{Guards: service.Guards{MissingNodes: []string{"a"}, OutageNodes: []string{"*"}, Outages: []service.Outage{{Service: name, NodeUntil: 1}}}},
+			[]string{"critical: a lost node may admit revoked callers", "warning: a did not report"}},
+		{"nodes and guards outlast the loss of the leader",
+			Facts{Problems: []problem.Problem{problem.NoLeader.New("", "")}, Guards: service.Guards{Outages: []service.Outage{{Service: name, NodeUntil: 1, GuardUntil: 1}}}},
+			[]string{"critical: the cluster has no leader"}},
 		{"a node of an earlier release has counted refusals",
 			Facts{Calls: service.Summary{Services: []service.Traffic{{Service: name, Refused: 1, LastSeen: now.UnixMilli()}}}},
 			[]string{"warning: shop/orders has refused calls"}},
@@ -105,7 +114,7 @@ func TestTheManualListsEveryCode(t *testing.T) {
 	manual := testkit.ReadFile(t, "../../docs/reference/status.md")
 	sources, _ := filepath.Glob("*.go") // the pattern is valid
 	for _, path := range append(sources, "../problem/problem.go", "../fleet/findings.go") {
-		for _, match := range regexp.MustCompile(`(?:Code: |Kind{|Critical, |Warning, |Notice, )"(\w+)",`).FindAllStringSubmatch(testkit.ReadFile(t, path), -1) {
+		for _, match := range regexp.MustCompile(`(?:Code: |Kind{|, (?:Critical|Warning|Notice), )"(\w+)",`).FindAllStringSubmatch(testkit.ReadFile(t, path), -1) {
 			if !strings.Contains(manual, "`"+match[1]+"`") {
 				t.Errorf("the manual lacks the code %s of %s", match[1], path)
 			}

@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"jeton/internal/fleet"
 	"jeton/internal/problem"
 )
+
+const outageAtNode = "outage_at_node"
 
 func (a *assessment) checkFleet() {
 	for _, found := range a.Fleet.Findings {
@@ -27,6 +28,9 @@ func (a *assessment) checkFleet() {
 		}
 		if found.Dismissal != "" {
 			f.Command, f.Dismissal = "", join(": ", found.Dismissal, f.Command)
+		}
+		if f.Code == outageAtNode {
+			a.ofNode["*"] = len(a.found)
 		}
 		a.add(f)
 	}
@@ -93,8 +97,10 @@ func (a *assessment) checkOutages() {
 			atGuards.add(o.Service, fmt.Sprintf("%s (%s left)", o.Service, a.until(o.GuardUntil)))
 		}
 	}
-	a.addOutageAtNodes(atNodes)
-	a.addGroup(atGuards, Finding{Code: "outage_at_guard", Severity: Critical, Title: "a lost guard may admit revoked callers",
+	a.addOutage(atNodes, a.Guards.OutageNodes, Finding{Code: outageAtNode, Severity: Critical, Title: "a lost node may admit revoked callers",
+		Cause:  "services that may run on their outage time at a node that is down or partitioned",
+		Remedy: "start that node, repair its network, or remove it and declare it dead"})
+	a.addOutage(atGuards, nil, Finding{Code: "outage_at_guard", Severity: Critical, Title: "a lost guard may admit revoked callers",
 		Cause:  "services that may run on their outage time at a guard that has crashed or is partitioned",
 		Remedy: "reconnect that guard; otherwise, revocations warn about these services for the time that is left"})
 	a.addGroup(withoutEffect, Finding{Code: "outage_no_effect", Severity: Warning, Title: "outage times have no effect",
@@ -102,18 +108,35 @@ func (a *assessment) checkOutages() {
 		Remedy: "remove their outage times, or change that setting"})
 }
 
-// addOutageAtNodes reports the outage as an effect if it can only stem from the one node that does not respond.
-func (a *assessment) addOutageAtNodes(g group) {
-	removed := slices.ContainsFunc(a.Fleet.Instances, func(i fleet.Instance) bool { return i.Kind == fleet.Node })
-	if len(a.silent) != 1 || removed || g.services == nil {
-		a.addGroup(g, Finding{Code: "outage_at_node", Severity: Critical, Title: "a lost node may admit revoked callers",
-			Cause:  "services that may run on their outage time at a node that is down or partitioned",
-			Remedy: "start that node, repair its network, or remove it and declare it dead"})
+// addOutage is addGroup, unless other findings already report the cause: the missing leader, or each of the nodes.
+// The outage is then an effect of those findings.
+func (a *assessment) addOutage(g group, nodes []string, outage Finding) {
+	var causes []int
+	for _, node := range nodes {
+		if i, reported := a.ofNode[node]; reported {
+			causes = append(causes, i)
+		}
+	}
+	who := "until that node is back, or removed and declared dead, it"
+	if i := slices.IndexFunc(a.found, func(f Finding) bool { return f.Code == problem.NoLeader.Code }); i >= 0 {
+		causes, who = []int{i}, "guards"
+		if outage.Code == outageAtNode {
+			who = "nodes"
+		}
+	} else if len(causes) < len(nodes) {
+		causes = nil
+	}
+	if causes == nil || g.services == nil {
+		a.addGroup(g, outage)
 		return
 	}
-	for _, i := range a.silent {
+	for _, i := range causes {
 		f := &a.found[i]
-		f.Severity, f.Services, f.state = Critical, g.services, Degraded
-		f.Effects = append(f.Effects, "until it is back, or removed and declared dead, it may admit revoked callers to services that run on their outage time: "+SomeOf(g.phrases))
+		if f.Severity != Critical {
+			f.Title += ", and may admit revoked callers"
+		}
+		f.Severity, f.state = Critical, Degraded
+		f.Services = slices.Compact(slices.Sorted(slices.Values(append(f.Services, g.services...))))
+		f.Effects = append(f.Effects, Effect{outage.Code, who + " may admit revoked callers to services that run on their outage time: " + SomeOf(g.phrases)})
 	}
 }

@@ -23,16 +23,16 @@ type Node struct {
 // nodeMissing is the code for a node that did not report, in a view that does not know why.
 const nodeMissing = "node_missing"
 
-// checkProblems gives a node that does not respond one finding, which also says what the report lacks without that node.
+// checkProblems gives a node that is out of order one finding, which also says what the report lacks without that node.
 func (a *assessment) checkProblems() {
 	lacking := map[string][]string{}
 	for _, p := range a.Problems {
-		if _, silent := a.silent[p.Node]; silent && p.Is(problem.FilesUncompared) {
+		if _, explained := a.ofNode[p.Node]; explained && p.Is(problem.FilesUncompared) {
 			lacking[p.Node] = []string{"files"}
 			continue
 		}
-		if p.Silences() {
-			a.silent[p.Node] = len(a.found)
+		if p.ExplainsState() {
+			a.ofNode[p.Node] = len(a.found)
 		}
 		a.add(a.fromProblem(p))
 	}
@@ -46,12 +46,12 @@ func (a *assessment) checkProblems() {
 		names := slices.Compact(lacking[node])
 		parts := join(" and ", strings.Join(names[:len(names)-1], ", "), names[len(names)-1])
 		gap := "this report is incomplete, because that node's " + parts + " are missing"
-		if i, explained := a.silent[node]; explained {
-			a.found[i].Effects = []string{gap}
+		if i, explained := a.ofNode[node]; explained {
+			a.found[i].Effects = []Effect{{nodeMissing, gap}}
 			continue
 		}
-		a.silent[node] = len(a.found)
-		a.add(Finding{Code: nodeMissing, Node: node, Severity: Warning, Title: node + " did not report", Cause: gap, Remedy: "start or reconnect it"})
+		a.ofNode[node] = len(a.found)
+		a.add(Finding{Code: nodeMissing, Node: node, Severity: Warning, Title: node + " did not report", Cause: gap, Remedy: "the cluster's operator must start or reconnect that node"})
 	}
 }
 
@@ -61,6 +61,8 @@ func (a *assessment) fromProblem(p problem.Problem) Finding {
 	switch {
 	case p.Is(problem.NoLeader):
 		f.Remedy = "start or reconnect the missing voters; until then, the tokens are not shown, nor trusts, services and budgets"
+	case p.Is(problem.VoterMissing):
+		f.Remedy, f.Command = "add a node, which joins with a token from", a.Command("jeton node join-token", "")
 	case p.Is(problem.Unhealthy):
 		f.Remedy = cmp.Or(f.Remedy, "check its disk and its link to the leader")
 	case p.Is(problem.Unreachable, problem.Unrepaired) && !a.Leaderless(): // a removal would only hide a rollback
@@ -128,7 +130,7 @@ func (a *assessment) checkProvider() {
 		}
 		if n.Provider.Problem != "" {
 			a.add(Finding{Code: "sso_fails", Node: n.Name, Severity: Critical, Title: "SSO fails at " + n.Name,
-				Cause: "people cannot sign in through the provider at " + n.Name + ": " + n.Provider.Problem})
+				Cause: "people cannot sign in through the provider at " + n.Name + ": " + n.Provider.Problem, Remedy: "see docs/access/sign-in.md"})
 		}
 	}
 }

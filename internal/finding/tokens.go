@@ -19,7 +19,7 @@ const (
 
 // Tokens has the service tokens that need attention.
 type Tokens struct {
-	Total         int    `json:"total"` // also counts the tokens that need none
+	Total         int    `json:"total"` // all tokens
 	ExpiredInUse  Sample `json:"expired_in_use,omitzero"`
 	TwoHolders    Sample `json:"two_holders,omitzero"`
 	PreviousInUse Sample `json:"previous_secret_in_use,omitzero"`
@@ -28,7 +28,7 @@ type Tokens struct {
 	Imported      int    `json:"imported"`
 }
 
-// Add counts a token under each of its troubles.
+// Add counts a token under each finding that applies to it.
 func (all *Tokens) Add(t Token, now time.Time) {
 	all.Total++
 	if t.ExpiredInUse {

@@ -156,7 +156,7 @@ components:
         calls: {$ref: CallSummary}
         guards: {$ref: Guards}
         fleet: {$ref: Fleet}
-        tokens: {type: object, additionalProperties: true, description: "How many tokens have each trouble, with the first ten for urgent troubles."}
+        tokens: {type: object, additionalProperties: true, description: "The number of tokens for each kind of finding, with the first ten tokens of the urgent kinds."}
         issuers: {type: array, items: {$ref: Issuer}}
         unused_trusts: {type: integer}
         role_mappings: {type: object, properties: {open: {$ref: Strings}, doubtful: {$ref: Strings}, first_warning: {type: string}}}

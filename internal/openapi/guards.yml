@@ -122,6 +122,7 @@ components:
         complete: {type: boolean, description: False if the `missing_nodes` did not report their guards.}
         missing_nodes: {$ref: Strings}
         guards: {type: array, items: {$ref: GuardSession}}
+        outage_nodes: {$ref: Strings, description: "The other members behind each `node_until`, and `*` for removed nodes."}
         outages:
           type: array
           description: "The services that have chosen an outage time, or may still use an earlier one."

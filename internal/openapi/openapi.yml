@@ -15,6 +15,7 @@ info:
 
     Programs should read an error's code instead of its reason. The header `X-Jeton-Error` has the code and
     its details, encoded like a query: `code=unknown_setting&setting=colour`. The OpenAPI document lists the codes.
+    Most errors have the code `other`: tell those apart by their status and their `type`.
 
     Later releases may add fields to responses, and `filter_path` removes even required ones. The
     schemas give one spelling of each request, although Jeton also accepts Elasticsearch's other ones,

@@ -9,7 +9,7 @@ import (
 	"sync"
 )
 
-// This file has all of this module's matching of what nodes say. Earlier nodes, such as those of 0.7.0, send no codes.
+// Earlier nodes, such as those of 0.7.0, send no codes. Only this file of the module derives codes from what they say.
 // Their sentences are final, so a new kind of problem needs nothing here.
 
 // oldSentences has the beginning of each sentence. A group captures the node's name.
@@ -84,8 +84,8 @@ func FromSentences(sentences ...string) (problems []Problem) {
 func FromHealth(reason string, warnings []string, states map[string]string) []Problem {
 	problems := FromSentences(append(strings.Split(reason, ". "), warnings...)...)
 	for _, name := range slices.Sorted(maps.Keys(states)) {
-		explains := func(p Problem) bool { return p.Node == name && (p.Silences() || p.Is(Unhealthy)) }
-		if p := FromSentence(name + " is " + states[name]); explains(p) && !slices.ContainsFunc(problems, explains) {
+		explains := func(p Problem) bool { return p.Node == name && p.ExplainsState() }
+		if p := FromSentence(name + " is " + states[name]); p.Severity == Critical && !slices.ContainsFunc(problems, explains) {
 			problems = append(problems, p)
 		}
 	}

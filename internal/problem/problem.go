@@ -40,11 +40,13 @@ func (p Problem) Exists() bool { return p.Code != "" }
 
 // Is reports whether the problem is of one of the kinds.
 func (p Problem) Is(kinds ...Kind) bool {
-	return slices.ContainsFunc(kinds, func(k Kind) bool { return k.code == p.Code })
+	return slices.ContainsFunc(kinds, func(k Kind) bool { return k.Code == p.Code })
 }
 
-// Silences reports whether the problem explains why its node does not respond.
-func (p Problem) Silences() bool { return p.Is(Unreachable, Uncallable, Unrepaired, Rollback) }
+// ExplainsState reports whether the problem says why its node is not a working member. A node has at most one such problem.
+func (p Problem) ExplainsState() bool {
+	return p.Is(Unreachable, Uncallable, Unrepaired, Rollback, DiskStalled, LeaderLink, Unhealthy, CatchingUp, Settling, Leaving)
+}
 
 // String returns the sentence for logs, and for the API's warnings.
 func (p Problem) String() string {
@@ -70,14 +72,14 @@ func Sentences(problems []Problem) []string {
 
 // Kind is what all problems with one code share.
 type Kind struct {
-	code     string
+	Code     string
 	severity Severity
 	title    string
 }
 
 // At returns a problem of the named node.
 func (k Kind) At(node, cause, remedy string) Problem {
-	return Problem{k.code, node, k.severity, strings.Replace(k.title, "NODE", node, 1), cause, remedy}
+	return Problem{k.Code, node, k.severity, strings.Replace(k.title, "NODE", node, 1), cause, remedy}
 }
 
 // New returns a problem that belongs to no single node.

@@ -8,6 +8,8 @@ type Guards struct {
 	Guards       []Guard  `json:"guards"`
 	// Outages has the services that have chosen an outage time, or may still use an earlier one.
 	Outages []Outage `json:"outages,omitempty"`
+	// OutageNodes names the other members behind the NodeUntil of the Outages. * stands for removed nodes.
+	OutageNodes []string `json:"outage_nodes,omitempty"`
 }
 
 // Outage says whether a service runs on its outage time.

@@ -54,7 +54,7 @@ func TestDamagedKeysOnAMajorityAreCritical(t *testing.T) {
 		testkit.WantIn(e.T, e.codes(), "[{critical majority_at_risk } {critical file_damaged node1} {critical file_damaged node2}]")
 		e.wantFirst(finding.Critical, "restarts may lose the majority", finding.Enforced)
 
-		if err := errors.Join(os.Remove(key(1)), os.Remove(key(2))); err != nil { // as the runbook says
+		if err := errors.Join(os.Remove(key(1)), os.Remove(key(2))); err != nil { // as the findings advise
 			e.Fatal(err)
 		}
 		time.Sleep(absentAfter)
@@ -67,6 +67,7 @@ func TestADeadNodeIsOneFinding(t *testing.T) {
 		e := newEstate(s)
 		e.enter("service update shop/orders --outage 1h")
 		e.call("/", 200)
+		time.Sleep(lostAfter) // a node admits by an outage time only after recording that it may
 		e.cluster.Nodes[2].Drop()
 		time.Sleep(absentAfter)
 		testkit.WantIn(e.T, e.codes(), "[{critical node_unreachable node2}]")
@@ -76,6 +77,9 @@ func TestADeadNodeIsOneFinding(t *testing.T) {
 				e.Errorf("the node is not named exactly once:\n%s", view)
 			}
 		}
+		e.enter("node remove node2 --yes")
+		time.Sleep(lostAfter)
+		testkit.WantIn(e.T, e.codes(), "[{critical outage_at_node } {warning voter_missing }]")
 	})
 }
 

@@ -418,8 +418,8 @@ func (e *estate) wantFindings(view, headline string, list finding.List) {
 		if f.Severity != finding.Notice {
 			parts = append(parts, string(f.Severity), f.Title)
 		}
-		parts = append(parts, f.Cause, f.Remedy)
-		parts = append(append(parts, f.Effects...), f.Dismissal)
+		f.Command = "" // in JSON, the remedy has the command
+		parts = append(parts, f.Lines()...)
 	}
 	e.wantInOrder(view, slices.Compact(parts)...) // a title can be the whole cause
 	if shown := len(severities.FindAllString(view, -1)); shown != len(list) {

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"jeton/internal/finding"
@@ -22,7 +21,7 @@ func WriteFindings(w io.Writer, all finding.List) {
 	}
 	for _, f := range all.Urgent() {
 		fmt.Fprintf(w, "  %s: %s\n", f.Severity, Visible(f.Title))
-		for _, line := range slices.Concat([]string{f.Cause, f.Advice()}, f.Effects, []string{f.Dismissal}) {
+		for _, line := range f.Lines() {
 			if line != "" && line != f.Title {
 				fmt.Fprintf(w, "    %s\n", Visible(line))
 			}

@@ -27,6 +27,8 @@ type Gatherer struct {
 	Who      security.Identity
 	// FilesAge is how old the comparison of the nodes' files may be.
 	FilesAge time.Duration
+	// TakeTurn, if set, waits until the scan of all tokens may use a core.
+	TakeTurn func(ctx context.Context, caller string) (done func(), err error)
 
 	Facts finding.Facts
 	// The responses behind some of the facts, which views also show.
@@ -138,12 +140,25 @@ func (g *Gatherer) readBudgets(ctx context.Context) (err error) {
 }
 
 func (g *Gatherer) readTokens(ctx context.Context) error {
+	if g.TakeTurn != nil {
+		if _, err := g.Security.Fresh(ctx); err != nil { // so that the turn is not spent waiting for a leader
+			return err
+		}
+		done, err := g.TakeTurn(ctx, g.Who.Username)
+		if err != nil {
+			return err
+		}
+		defer done()
+	}
 	_, tokens, err := g.Security.AllCredentialsSeq(ctx, g.Who, 0)
 	if err != nil {
 		return err
 	}
 	now := g.Security.Now()
 	for t := range tokens {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
 		g.Facts.Tokens.Add(finding.Token{
 			Account: t.Account, Name: t.Name, Created: t.Created, LastUsed: t.LastUsed, Expires: t.Expires, ExpiredInUse: t.ExpiredInUse, Imported: t.Imported,
 			PreviousLastUsed: t.PreviousLastUsed, PreviousUntil: t.PreviousUntil, PreviousInUse: t.PreviousInUse, Renewable: t.Renewable, RenewalOverdue: t.RenewalOverdue,

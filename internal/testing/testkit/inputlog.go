@@ -11,7 +11,7 @@ import (
 // `go test` resolves the path of every line whenever it writes or reads its cache.
 func shortenInputLog() error {
 	path := flag.Lookup("test.testlogfile").Value.String()
-	if path == "" {
+	if path == "" || flag.Lookup("test.list").Value.String() != "" { // -list writes no log
 		return nil
 	}
 	log, err := os.ReadFile(path)

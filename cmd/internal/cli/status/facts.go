@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
 	"time"
@@ -28,6 +29,8 @@ type gathered struct {
 func getFacts(ctx context.Context, c *cli.Client) (g gathered, err error) {
 	if err = record.Get(ctx, c, "/_jeton/facts", &g); record.IsUnavailable(err) {
 		g.byCommand, err = true, g.readNodes(ctx, c)
+	} else if err == nil && g.Facts.Status == "" {
+		err = fmt.Errorf("the response of %s %w", c.Where(nil), cli.ErrNotExpected)
 	}
 	if cli.IsStatus(err, http.StatusServiceUnavailable) {
 		// Without a leader the node cannot check most credentials. Its readiness needs none, and names the missing voters.

@@ -11,7 +11,7 @@ func TestExpiredTokensDoNotHideAStolenToken(t *testing.T) {
 	var stolen TokenInfo
 	stolen.SecondHolder.At, stolen.PreviousInUse = 1, true
 	expired := stolen
-	expired.Expired = true
+	expired.Expired, expired.Expires = true, 1
 	for range finding.SampleSize {
 		found.Add(expired)
 	}
