@@ -66,11 +66,7 @@ func (v caView) signer() string { return v.CAs[0].Fingerprint }
 
 func onDisk(t *testing.T, n *nodetest.Node, name string) string {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join(n.Dir, "data", name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(data)
+	return testkit.ReadFile(t, filepath.Join(n.Dir, "data", name))
 }
 
 // wantOneCA checks what must hold after a rotation.

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"log/slog"
 	"net/http"
-	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -51,11 +50,7 @@ func readGolden(t *testing.T, release, kind string) (*raftstore.Store, raftstore
 
 func goldenFile(t *testing.T, path ...string) []byte {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join(path...))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return data
+	return []byte(testkit.ReadFile(t, filepath.Join(path...)))
 }
 
 // loggedTypes returns the types of the commands in a log that was never compacted.

@@ -59,7 +59,7 @@ func TestABadCertificateIsReportedUntilItIsFixed(t *testing.T) {
 		dir := t.TempDir()
 		var log logBook
 		first := writePair(t, dir, "first")
-		firstPEM := fileOf(t, dir, "http.crt")
+		firstPEM := []byte(testkit.ReadFile(t, filepath.Join(dir, "http.crt")))
 		c := nodetest.StartWith(t, 1, withGivenPair(dir, &log))
 		if err := os.WriteFile(filepath.Join(dir, "http.crt"), []byte("rubbish"), 0o600); err != nil {
 			t.Fatal(err)
@@ -76,19 +76,10 @@ func TestABadCertificateIsReportedUntilItIsFixed(t *testing.T) {
 		}
 		second := writePair(t, dir, "second")
 		untilShown(t, c, "second", second)
-		if bad, failures := badFiles(t, c, fileOf(t, dir, "http.crt"), "certificate"); bad != 0 || failures != 1 {
+		if bad, failures := badFiles(t, c, []byte(testkit.ReadFile(t, filepath.Join(dir, "http.crt"))), "certificate"); bad != 0 || failures != 1 {
 			t.Errorf("fixed: bad %v, failures %v", bad, failures)
 		}
 	})
-}
-
-func fileOf(t *testing.T, dir, name string) []byte {
-	t.Helper()
-	data, err := os.ReadFile(filepath.Join(dir, name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return data
 }
 
 func TestAPairIsReplacedByRenames(t *testing.T) {

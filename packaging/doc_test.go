@@ -4,11 +4,13 @@
 package packaging_test
 
 import (
-	"jeton/node/settings"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"jeton/internal/testing/testkit"
+	"jeton/node/settings"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -21,11 +23,7 @@ const (
 
 func read(t *testing.T, path ...string) string {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join(path...))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(data)
+	return testkit.ReadFile(t, filepath.Join(path...))
 }
 
 // object is a YAML mapping.

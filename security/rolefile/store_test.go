@@ -16,13 +16,6 @@ import (
 
 func newPath(t *testing.T) string { return filepath.Join(t.TempDir(), "roles.yml") }
 
-func write(t *testing.T, path, text string) {
-	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // limit is the documented time until a changed file applies.
 const limit = 5 * time.Second
 
@@ -51,12 +44,12 @@ func TestWithoutAFileThereAreNoRoles(t *testing.T) {
 
 func TestChangesAreLiveWithin5s(t *testing.T) {
 	path := newPath(t)
-	write(t, path, "a: { cluster: [ all ] }\n")
+	testkit.WriteFile(t, path, "a: { cluster: [ all ] }\n")
 	store, log := open(t, path)
 	expectNames(t, store.Current(), "a")
 
 	// A role is added, another one broken.
-	write(t, path, "a: { cluster: [ all }\nb: { cluster: [ all ] }\n")
+	testkit.WriteFile(t, path, "a: { cluster: [ all }\nb: { cluster: [ all ] }\n")
 	expectLive(t, store, "b")
 	for _, want := range []string{"level=WARN", "line=1", path, "roles=1"} {
 		if !strings.Contains(log.String(), want) {
@@ -65,7 +58,7 @@ func TestChangesAreLiveWithin5s(t *testing.T) {
 	}
 
 	// It is corrected, with other privileges.
-	write(t, path, "a: { cluster: [ monitor ] }\nb: { cluster: [ all ] }\n")
+	testkit.WriteFile(t, path, "a: { cluster: [ monitor ] }\nb: { cluster: [ all ] }\n")
 	expectLive(t, store, "a", "b")
 	if d, _ := store.Current().Lookup("a"); !slices.Equal(d.Cluster, []string{"monitor"}) {
 		t.Errorf("got %v", d.Cluster)
@@ -79,12 +72,12 @@ func TestChangesAreLiveWithin5s(t *testing.T) {
 
 func TestAnIrrelevantChangeCausesNoReload(t *testing.T) {
 	path := newPath(t)
-	write(t, path, "a: { cluster: [ all ], metadata: { n: [ 1 ] } }\n")
+	testkit.WriteFile(t, path, "a: { cluster: [ all ], metadata: { n: [ 1 ] } }\n")
 	store, log := open(t, path)
 	previous := store.Current()
 
 	// The malformed role proves that the rest was read.
-	write(t, path, "# comment\na:\n  cluster: all\n  metadata:\n    n:\n    - 1\nrubbish\n")
+	testkit.WriteFile(t, path, "# comment\na:\n  cluster: all\n  metadata:\n    n:\n    - 1\nrubbish\n")
 	testkit.EventuallyWithin(t, limit, "a warning", func() bool { return strings.Contains(log.String(), "line=7") })
 	if store.Current() != previous {
 		t.Error("the roles were replaced by equal ones")

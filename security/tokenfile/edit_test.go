@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"jeton/internal/testing/testkit"
 	"jeton/security/token"
 	"jeton/security/tokenfile"
 )
@@ -17,13 +18,6 @@ import (
 const account = "elastic/kibana"
 
 func newPath(t *testing.T) string { return filepath.Join(t.TempDir(), "service_tokens") }
-
-func write(t *testing.T, path, text string) {
-	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
 
 func expectText(t *testing.T, path, want string) {
 	t.Helper()
@@ -69,7 +63,7 @@ func TestAnEditKeepsEverythingElse(t *testing.T) {
 	path := newPath(t)
 	head := "# of the kibana team\n\n" + line("elastic/kibana/z", hashB) + "\r\n" + line("elastic/enterprise-search-server/of-an-old-release", hashB)
 	doubled := line("elastic/kibana/a", hashA) + "# between\n" + line("elastic/kibana/a", hashB)
-	write(t, path, head+doubled+"# no line end")
+	testkit.WriteFile(t, path, head+doubled+"# no line end")
 	done(t)(tokenfile.Create(path, account, "new", hashA))
 	expectText(t, path, head+doubled+"# no line end\n"+line("elastic/kibana/new", hashA))
 	done(t)(tokenfile.Delete(path, account, "a"))
@@ -100,7 +94,7 @@ func TestATokenThatDoesNotExistIsNotDeleted(t *testing.T) {
 func TestAFileWithAMalformedLineIsNotEdited(t *testing.T) {
 	path := newPath(t)
 	text := line("elastic/kibana/a", hashA) + line("elastic/kibana/a", hashB) + "no colon here\nx:hunter2\n"
-	write(t, path, text)
+	testkit.WriteFile(t, path, text)
 	for name, edit := range map[string]func() ([]string, error){
 		"create": func() ([]string, error) { return tokenfile.Create(path, account, "b", hashB) },
 		"delete": func() ([]string, error) { return tokenfile.Delete(path, account, "a") },

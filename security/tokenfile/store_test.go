@@ -37,7 +37,7 @@ func TestWithoutAFileThereAreNoTokens(t *testing.T) {
 
 func TestTheFileIsLoadedAtStartup(t *testing.T) {
 	path := newPath(t)
-	write(t, path, line("elastic/kibana/a", hashA))
+	testkit.WriteFile(t, path, line("elastic/kibana/a", hashA))
 	store, log := open(t, path)
 	expectVerifies(t, store.Current(), account, "a", secretA)
 	if !strings.Contains(log.String(), "tokens=1") || !strings.Contains(log.String(), path) {
@@ -56,7 +56,7 @@ func TestChangesAreLiveWithin5s(t *testing.T) {
 	expectLive(t, store, "a", "b")
 
 	// A line is damaged by hand: the others remain valid.
-	write(t, path, line("elastic/kibana/a", hashA)+"elastic/kibana/b hunter2\n"+line("elastic/kibana/c", hashB))
+	testkit.WriteFile(t, path, line("elastic/kibana/a", hashA)+"elastic/kibana/b hunter2\n"+line("elastic/kibana/c", hashB))
 	expectLive(t, store, "a", "c")
 	testkit.EventuallyWithin(t, limit, "a warning", func() bool { return strings.Contains(log.String(), "level=WARN") })
 	for _, want := range []string{"line=2", path, "tokens=2"} {
@@ -66,7 +66,7 @@ func TestChangesAreLiveWithin5s(t *testing.T) {
 	}
 
 	// It is corrected: of two lines for the token, the later one has another hash.
-	write(t, path, line("elastic/kibana/a", hashA)+line("elastic/kibana/b", hashA)+line("elastic/kibana/b", hashB))
+	testkit.WriteFile(t, path, line("elastic/kibana/a", hashA)+line("elastic/kibana/b", hashA)+line("elastic/kibana/b", hashB))
 	expectLive(t, store, "a", "b")
 	expectVerifies(t, store.Current(), account, "b", secretB)
 
@@ -86,12 +86,12 @@ func TestChangesAreLiveWithin5s(t *testing.T) {
 
 func TestAnIrrelevantChangeCausesNoReload(t *testing.T) {
 	path := newPath(t)
-	write(t, path, line("elastic/kibana/a", hashA))
+	testkit.WriteFile(t, path, line("elastic/kibana/a", hashA))
 	store, log := open(t, path)
 	previous := store.Current()
 
 	// The malformed line proves that the blank one was read.
-	write(t, path, "\n# comment\n"+line("elastic/kibana/a", hashA)+"rubbish\n")
+	testkit.WriteFile(t, path, "\n# comment\n"+line("elastic/kibana/a", hashA)+"rubbish\n")
 	testkit.EventuallyWithin(t, limit, "a warning", func() bool { return strings.Contains(log.String(), "line=4") })
 	if store.Current() != previous {
 		t.Error("the tokens were replaced by equal ones")

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"jeton/internal/testing/testkit"
 	"jeton/security/token"
 	"jeton/security/userfile"
 )
@@ -19,9 +20,7 @@ func line(name string, hash token.Hash) string { return name + ":" + hash.Text()
 
 func write(t *testing.T, dir, file, text string) {
 	t.Helper()
-	if err := os.WriteFile(filepath.Join(dir, file), []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testkit.WriteFile(t, filepath.Join(dir, file), text)
 }
 
 func expectText(t *testing.T, dir, file, want string) {

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 // example is one example, in a copy of examples/ that uses the test's addresses.
@@ -100,11 +102,7 @@ func (e *example) calls() []call {
 
 func (e *example) read(name string) string {
 	e.t.Helper()
-	text, err := os.ReadFile(filepath.Join(e.dir, name))
-	if err != nil {
-		e.t.Fatal(err)
-	}
-	return strings.TrimSpace(string(text))
+	return strings.TrimSpace(testkit.ReadFile(e.t, filepath.Join(e.dir, name)))
 }
 
 // documented returns block i of the example's commands in the README.

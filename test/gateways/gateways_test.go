@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	generator "jeton/internal/gateway"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -165,7 +166,7 @@ func TestTheAuditLogHasTheGatewaysWordAndNotTheClients(t *testing.T) {
 			files, _ := filepath.Glob(logs + "/*_audit.json")
 			var events string
 			for _, file := range files {
-				events += readFile(t, file)
+				events += testkit.ReadFile(t, file)
 			}
 			if !want.MatchString(events) || strings.Contains(events, "key=secret") {
 				return fmt.Errorf("the log has %s", events)

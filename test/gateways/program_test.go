@@ -72,7 +72,7 @@ func programNamed(name string) program {
 // awaitTraefik waits for its routers, which it loads after it has begun to listen.
 func awaitTraefik(t *testing.T, g *gateway) {
 	t.Helper()
-	check := regexp.MustCompile(`http://\S+/_jeton/auth/`).FindString(readFile(t, filepath.Join(g.dir, "traefik.yml")))
+	check := regexp.MustCompile(`http://\S+/_jeton/auth/`).FindString(testkit.ReadFile(t, filepath.Join(g.dir, "traefik.yml")))
 	testkit.Eventually(t, "Traefik's routers", func() bool {
 		status := read(g.client.Get(check)).status
 		return status != 0 && status != http.StatusNotFound

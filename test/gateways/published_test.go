@@ -2,21 +2,11 @@ package gateways
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
 	"jeton/internal/testing/testkit"
 )
-
-func readFile(t *testing.T, path string) string {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
 
 // Operators have copied these configurations from the manual of earlier releases.
 func TestPublishedConfigurationsKeepWorking(t *testing.T) {
@@ -28,7 +18,7 @@ func TestPublishedConfigurationsKeepWorking(t *testing.T) {
 			t.Skip("testdata/published has no configuration for it")
 		}
 		address := testkit.FreeAddress(t)
-		config, want, refused := readFile(t, "testdata/published/"+p.name), asCI, 403
+		config, want, refused := testkit.ReadFile(t, "testdata/published/"+p.name), asCI, 403
 		if p.name == "apache" { // it introspects tokens
 			need(t, apacheModules+"mod_auth_openidc.so")
 			config = apacheModule("authn_core") + apacheModule("authz_user") + apacheModule("headers") + apacheModule("auth_openidc") + "Listen *:80\n" + config
@@ -50,7 +40,7 @@ func TestPublishedConfigurationsKeepWorking(t *testing.T) {
 			replace = append(replace, fmt.Sprintf("node%d.example:9200", i), strings.TrimPrefix(n.URL(), "https://"))
 		}
 		adapt := strings.NewReplacer(replace...).Replace
-		g := p.run(t, address, adapt(config), adapt(readFile(t, "testdata/published/haproxy.lua")), s.CACert())
+		g := p.run(t, address, adapt(config), adapt(testkit.ReadFile(t, "testdata/published/haproxy.lua")), s.CACert())
 		g.ask("POST", "/orders?account=*", "a body", bearer(s.ci, "Remote-User", "admin")...).shows(t, "apps/ci", want)
 		g.ask("GET", "/?account=*", "", bearer(s.cron)...).has(t, "another account", refused)
 		g.ask("GET", "/", "").has(t, "no token", 401)

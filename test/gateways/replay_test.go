@@ -10,6 +10,7 @@ import (
 
 	generator "jeton/internal/gateway"
 	"jeton/internal/headers"
+	"jeton/internal/testing/testkit"
 	"jeton/internal/text/wildcard"
 	"jeton/node/nodetest"
 )
@@ -30,7 +31,7 @@ func TestANodeAnswersTheRequestsOfKubernetesGateways(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	manual := readFile(t, "../../docs/protect/gateways-kubernetes.md")
+	manual := testkit.ReadFile(t, "../../docs/protect/gateways-kubernetes.md")
 	find := func(text, pattern string) string {
 		found := regexp.MustCompile(pattern).FindStringSubmatch(text)
 		if found == nil {
@@ -111,7 +112,7 @@ func TestRulesWithPathsWorkBehindAnIstioIngressThatRewrites(t *testing.T) {
 	node.send(rewritten).has(t, "a request with the header", 403)
 
 	suppresses := regexp.MustCompile(`\nmeshConfig:\n  defaultConfig:\n    proxyHeaders: \{envoyDebugHeaders: \{disabled: true\}\}`)
-	if suppresses.MatchString(readFile(t, "../../docs/protect/gateways-kubernetes.md")) {
+	if suppresses.MatchString(testkit.ReadFile(t, "../../docs/protect/gateways-kubernetes.md")) {
 		rewritten = check
 	}
 	node.send(rewritten).has(t, "a request through the recipe's ingress", 200)
@@ -125,7 +126,7 @@ func TestKubernetesGatewaysShowANodeTheHeadersThatMatter(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	manual := readFile(t, "../../docs/protect/gateways-kubernetes.md")
+	manual := testkit.ReadFile(t, "../../docs/protect/gateways-kubernetes.md")
 	needed := slices.Concat(headers.Path, headers.Method, []string{"SCRIPT_NAME", "X-API-Key", "X-Forwarded-For", "Origin", "Access-Control-Request-Method"})
 	for key, text := range map[string]string{"allowedHeaders": routes.Text, "headersToExtAuth": manual, "includeRequestHeadersInCheck": manual} {
 		list := regexp.MustCompile(key + `:[^[]*\[([^]]*)`).FindStringSubmatch(text)[1]

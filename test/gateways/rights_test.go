@@ -13,7 +13,7 @@ import (
 
 // documentedRights returns the map of docs/reference/gateways.md, and its lines for the two locations.
 func documentedRights(t *testing.T) (rights, location, require string) {
-	_, section, _ := strings.Cut(readFile(t, "../../docs/reference/gateways.md"), "#### Different rights")
+	_, section, _ := strings.Cut(testkit.ReadFile(t, "../../docs/reference/gateways.md"), "#### Different rights")
 	_, block, _ := strings.Cut(section, "```nginx\n")
 	block, _, _ = strings.Cut(block, "```")
 	parts := strings.Split(block, "\n\n")

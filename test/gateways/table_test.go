@@ -11,6 +11,7 @@ import (
 
 	"jeton/internal/testing/signintest"
 	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -48,7 +49,7 @@ func (g group) run(t *testing.T, d *deployment) {
 
 func TestTheManualShowsTheTable(t *testing.T) {
 	const path, marker = "../../docs/reference/entrances.md", "<!-- make generate writes the rest from test/gateways/cases_test.go -->\n"
-	page := readFile(t, path)
+	page := testkit.ReadFile(t, path)
 	introduction, _, found := strings.Cut(page, marker)
 	if !found {
 		t.Fatalf("%s lacks the line %s", path, marker)

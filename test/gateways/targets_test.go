@@ -71,7 +71,7 @@ func TestAGatewayLogsNoTokenWhenTheServiceIsDown(t *testing.T) {
 			if r := g.ask("GET", "/", "", headers...); r.status != http.StatusBadGateway && r.status != http.StatusServiceUnavailable {
 				t.Errorf("%s: %d", headers[0], r.status)
 			}
-			if strings.Contains(readFile(t, g.log), s.ci) {
+			if strings.Contains(testkit.ReadFile(t, g.log), s.ci) {
 				t.Errorf("the log has the token from %s", headers[0])
 			}
 		}

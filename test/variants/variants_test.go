@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 // violation matches the simulation's report of a broken guarantee.
@@ -70,21 +72,11 @@ func (v variant) overlay(t *testing.T, root string) string {
 	// As in cluster/testdata/guards.json.
 	replace := map[string]string{filepath.Join(root, "cluster/sim_client_test.go"): filepath.Join(root, "cluster/testdata/sim_client_test.go")}
 	for file, source := range sources {
-		replace[file] = write(t, []byte(source))
+		replace[file] = testkit.TempFile(t, source)
 	}
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return write(t, overlay)
-}
-
-// write writes a temporary file and returns its path.
-func write(t *testing.T, data []byte) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(path, data, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
+	return testkit.TempFile(t, string(overlay))
 }

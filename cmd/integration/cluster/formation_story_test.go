@@ -293,27 +293,16 @@ func begun(t *testing.T, c *nodetest.Cluster, n *nodetest.Node) (id string) {
 	s := n.Begin()
 	waits(c, s, "waiting for a majority")
 	s.End()
-	found := regexp.MustCompile(`"id":"(\w+)"`).FindStringSubmatch(dataFile(t, n, "node.json"))
+	found := regexp.MustCompile(`"id":"(\w+)"`).FindStringSubmatch(testkit.ReadFile(t, filepath.Join(story.DataDir(n), "node.json")))
 	if found == nil {
 		t.Fatal("it has no identity")
 	}
 	return found[1]
 }
 
-func dataFile(t *testing.T, n *nodetest.Node, name string) string {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(n.Dir, "data", name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
-
 func write(t *testing.T, n *nodetest.Node, name, text string) {
 	t.Helper()
-	if err := os.WriteFile(filepath.Join(n.Dir, "data", name), []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testkit.WriteFile(t, filepath.Join(n.Dir, "data", name), text)
 }
 
 func ballot(vote string, rank int, chosen bool) string {

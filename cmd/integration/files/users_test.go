@@ -48,9 +48,7 @@ func (u userTool) path(file string) string { return filepath.Join(u.dir, file) }
 
 func (u userTool) write(file, text string) {
 	u.Helper()
-	if err := os.WriteFile(u.path(file), []byte(text), 0o600); err != nil {
-		u.Fatal(err)
-	}
+	testkit.WriteFile(u.T, u.path(file), text)
 }
 
 func (u userTool) expectPassword(name, password string) {

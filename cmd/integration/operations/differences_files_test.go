@@ -30,9 +30,7 @@ func (w *world) prints(n *nodetest.Node, line string, texts ...string) {
 
 func (w *world) writeFile(n *nodetest.Node, file, content string) {
 	w.t.Helper()
-	if err := os.WriteFile(story.ConfigOf(n, file), []byte(content), 0o600); err != nil {
-		w.t.Fatal(err)
-	}
+	testkit.WriteFile(w.t, story.ConfigOf(n, file), content)
 }
 
 func TestFileTokensOfTheSameNameAreNotShownAsEqual(t *testing.T) {

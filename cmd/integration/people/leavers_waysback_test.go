@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -21,15 +19,6 @@ import (
 
 const audience = "https://jeton.example"
 
-func fileWith(t *testing.T, text string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 func keysOf(t *testing.T, issuers ...*testissuer.Issuer) string {
 	t.Helper()
 	var all []string
@@ -40,7 +29,7 @@ func keysOf(t *testing.T, issuers ...*testissuer.Issuer) string {
 		}
 		all = append(all, string(set.Keys[0]))
 	}
-	return fileWith(t, `{"keys":[`+strings.Join(all, ",")+`]}`)
+	return testkit.TempFile(t, `{"keys":[`+strings.Join(all, ",")+`]}`)
 }
 
 func jwtOf(i *testissuer.Issuer, issuer, subject string) nodetest.Option {
@@ -87,10 +76,10 @@ func TestNoWayBackInSurvivesTheRemedies(t *testing.T) {
 		ways["a token created with that key"] = tokenBy(ways["a key of an issuer"], "shop/web", "by-key")
 
 		cloud, annsServer := testissuer.New(t), testissuer.New(t)
-		cloudCA := fileWith(t, cloud.CA())
+		cloudCA := testkit.TempFile(t, cloud.CA())
 		admin.Succeeds("jeton issuer create cloud --allow-private-addresses --issuer-url " + cloud.URL + " --ca-file " + cloudCA)
 		admin.Succeeds("jeton trust create ops/deploy cloud --issuer cloud --claim sub=main")
-		ann.Succeeds("jeton issuer create cloud --replace --jwks-url " + annsServer.JWKSURL() + " --ca-file " + fileWith(t, annsServer.CA()))
+		ann.Succeeds("jeton issuer create cloud --replace --jwks-url " + annsServer.JWKSURL() + " --ca-file " + testkit.TempFile(t, annsServer.CA()))
 		ways["a jwks_url"] = jwtOf(annsServer, cloud.URL, "main")
 
 		ann.Succeeds("jeton trust create shop/web laptop --issuer ci --claim sub=ann")

@@ -19,15 +19,6 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-func backupFile(t *testing.T, text string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "b")
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 func TestTheBackupOfANewerNodeIsSavedAndSentBack(t *testing.T) {
 	text, _, _ := strings.Cut(story.BackupText(t), `{"sha256"`)
 	text += `{"issuer":{"name":"ci"}}` + "\n"
@@ -40,7 +31,7 @@ func TestTheBackupOfANewerNodeIsSavedAndSentBack(t *testing.T) {
 }
 
 func TestAFailedSaveLeavesTheExistingFile(t *testing.T) {
-	path := backupFile(t, "yesterday's")
+	path := testkit.TempFile(t, "yesterday's")
 	a := commandtest.NewStub(t, map[string]string{"GET /_jeton/backup": story.BackupText(t)[:100]})
 	a.Run(t, "backup", "save", path, "--force").Expect(t, exit.Failed, "", "no backup was saved")
 	if got := testkit.ReadFile(t, path); got != "yesterday's" {
@@ -49,7 +40,7 @@ func TestAFailedSaveLeavesTheExistingFile(t *testing.T) {
 }
 
 func TestAFileAboveTheLimitIsNeitherReadNorSent(t *testing.T) {
-	path := backupFile(t, "")
+	path := testkit.TempFile(t, "")
 	if err := os.Truncate(path, backup.MaxSize+1); err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +64,7 @@ func TestARestoreWithoutAResponseHasAnUnknownOutcome(t *testing.T) {
 
 func TestARestoreFailsIfTheRequestedCAWasNotRestored(t *testing.T) {
 	a := commandtest.NewStub(t, map[string]string{"POST /_jeton/backup/_restore": `{"id":"r1","ca":"rotation_failed"}`})
-	a.Run(t, "backup", "restore", backupFile(t, story.BackupText(t))).Expect(t, exit.Failed, "no differences\n", "repeat the command with --id=r1")
+	a.Run(t, "backup", "restore", testkit.TempFile(t, story.BackupText(t))).Expect(t, exit.Failed, "no differences\n", "repeat the command with --id=r1")
 }
 
 // A scheduled backup seals the CA's key with the bytes of its passphrase file.
@@ -89,7 +80,7 @@ func TestAPassphraseFileThatIsNotUTF8OpensAScheduledBackup(t *testing.T) {
 	}
 	text := strings.Replace(story.BackupText(t), `{"certificate":"c"}`, string(ca), 1)
 	a := commandtest.NewStub(t, map[string]string{"POST /_jeton/backup/_restore": `{"backup":{}}`})
-	commandtest.Jeton(t, []string{"JETON_URL=" + a.URL}, text, "backup", "restore", "-", "--passphrase-file", backupFile(t, passphrase+"\r\n")).
+	commandtest.Jeton(t, []string{"JETON_URL=" + a.URL}, text, "backup", "restore", "-", "--passphrase-file", testkit.TempFile(t, passphrase+"\r\n")).
 		Expect(t, exit.OK, "no differences\n", "is not UTF-8 text")
 	if got := a.LastRequest(); !strings.Contains(got, `{"passphrase_base64":"Y2Fm6SBhdSBsYWl0LCBwbGVhc2U="}`) {
 		t.Errorf("asked %s", got)

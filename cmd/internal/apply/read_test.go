@@ -35,11 +35,7 @@ func mustRead(t *testing.T, texts ...string) *Wanted {
 
 func sample(t *testing.T) string {
 	t.Helper()
-	data, err := os.ReadFile("testdata/shop.yml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(data)
+	return testkit.ReadFile(t, "testdata/shop.yml")
 }
 
 func bodies(w *Wanted) map[string]string {

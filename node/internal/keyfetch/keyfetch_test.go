@@ -11,13 +11,13 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 
+	"jeton/internal/testing/testkit"
 	"jeton/security/trust"
 )
 
@@ -105,13 +105,6 @@ func (n *network) expectDialed(t *testing.T, want ...string) {
 	n.dialed = nil
 }
 
-func write(t *testing.T, dir, name, content string) {
-	t.Helper()
-	if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func TestDiscoveryConnectsToTheAddressesThatWereChecked(t *testing.T) {
 	n := newNetwork(t)
 	n.hosts["keys.example.com"] = "192.0.2.2"
@@ -197,12 +190,12 @@ func TestTheBearerTokenGoesOnlyToTheConfiguredHost(t *testing.T) {
 	issuer := n.issuer()
 	issuer.BearerTokenFile = "cluster"
 	n.expect(t, issuer, "cannot use the bearer token file")
-	write(t, n.TokenDir, "cluster", "\uFEFFthe-token\r\n")
+	testkit.WriteFile(t, filepath.Join(n.TokenDir, "cluster"), "\uFEFFthe-token\r\n")
 	n.expect(t, issuer, "")
 	if got := fmt.Sprint(n.tokens); got != "map[example.com/.well-known/openid-configuration:Bearer the-token keys.example.com/keys:]" {
 		t.Error(got)
 	}
-	write(t, n.PodDir, "token", "the-pods-token")
+	testkit.WriteFile(t, filepath.Join(n.PodDir, "token"), "the-pods-token")
 	issuer.BearerTokenFile = filepath.Join("..", filepath.Base(n.PodDir), "token")
 	n.expect(t, issuer, "not a path")
 }
@@ -216,8 +209,8 @@ func TestInAPodTheKeysComeFromTheAPIServer(t *testing.T) {
 	n.expect(t, issuer, "does not run in a Kubernetes pod")
 	n.APIServer, n.hosts["example.com"] = "example.com:443", "10.96.0.1"
 	n.expect(t, issuer, "automountServiceAccountToken")
-	write(t, n.PodDir, "ca.crt", n.ca)
-	write(t, n.PodDir, "token", "the-pods-token")
+	testkit.WriteFile(t, filepath.Join(n.PodDir, "ca.crt"), n.ca)
+	testkit.WriteFile(t, filepath.Join(n.PodDir, "token"), "the-pods-token")
 	n.expect(t, issuer, "")
 	n.expectDialed(t, "10.96.0.1:443", "10.96.0.1:443")
 	if got := n.tokens["example.com:443/openid/v1/jwks"]; got != "Bearer the-pods-token" {

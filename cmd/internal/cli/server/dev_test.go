@@ -106,7 +106,7 @@ func TestADevClusterHasTheTokenServiceUnlessItsSettingsSayOtherwise(t *testing.T
 		"xpack.security.authc.token.enabled: false\nhttp.port: 0\ntransport.port: 0\n": false,
 	} {
 		if file != "" {
-			writeFile(t, devSettings(dir, 0), file)
+			testkit.WriteFile(t, devSettings(dir, 0), file)
 		}
 		plan, err := planDev(dir, anyPorts(1))
 		if err != nil {

@@ -97,7 +97,7 @@ func TestTheDefaultConfigDirectoryNeedNotExist(t *testing.T) {
 func TestTheFirstPasswordIsWhatWasMeant(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "password")
 	for _, text := range testkit.AsWritten(spaced) {
-		writeFile(t, file, text)
+		testkit.WriteFile(t, file, text)
 		for _, env := range []string{"ELASTIC_PASSWORD=" + text, "ELASTIC_PASSWORD_FILE=" + file, "ELASTIC_PASSWORD_FILE=" + file + "\n"} {
 			if o, _, err := options(t, []string{env}, "", startOptions{}); err != nil || o.Password != spaced {
 				t.Errorf("%q from %q: %q, %v", text, env, o.Password, err)
@@ -109,7 +109,7 @@ func TestTheFirstPasswordIsWhatWasMeant(t *testing.T) {
 func TestSettingsAndTokensAreWhatWasMeant(t *testing.T) {
 	for _, text := range testkit.AsWritten("abc") {
 		file := filepath.Join(t.TempDir(), "token")
-		writeFile(t, file, text)
+		testkit.WriteFile(t, file, text)
 		for name, o := range map[string]startOptions{"stdin": {joinFile: "-"}, "a file": {joinFile: file}} {
 			options, _, err := options(t, []string{"JETON_NODE_NAME=" + text}, text, o)
 			if err != nil || options.JoinToken != "abc" || options.Settings.NodeName != "abc" {
@@ -124,9 +124,9 @@ func TestSecretFilesAreTheSameHoweverTheyAreSaved(t *testing.T) {
 	password, join, secret := filepath.Join(dir, "password"), filepath.Join(dir, "join"), filepath.Join(dir, "secret")
 	shared := strings.Repeat("s", minJoinSecret)
 	for way, save := range testkit.WaysToSave() {
-		writeFile(t, password, save("pässword\n"))
-		writeFile(t, join, save("abc \n"))
-		writeFile(t, secret, save(shared+"\n"))
+		testkit.WriteFile(t, password, save("pässword\n"))
+		testkit.WriteFile(t, join, save("abc \n"))
+		testkit.WriteFile(t, secret, save(shared+"\n"))
 		o, log, err := options(t, []string{"ELASTIC_PASSWORD_FILE=" + password, "JETON_CLUSTER_JOIN_SECRET_FILE=" + secret}, "", startOptions{joinFile: join})
 		if err != nil || log != "" || o.Password != "pässword" || o.JoinToken != "abc" {
 			t.Fatalf("%s: %q, %q, %v, %s", way, o.Password, o.JoinToken, err, log)
@@ -139,7 +139,7 @@ func TestSecretFilesAreTheSameHoweverTheyAreSaved(t *testing.T) {
 
 func TestATrailingSpaceStaysInASecretWithAWarning(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "secret")
-	writeFile(t, file, "a secret of some length \r\n")
+	testkit.WriteFile(t, file, "a secret of some length \r\n")
 	o, log, err := options(t, []string{"ELASTIC_PASSWORD_FILE=" + file, "JETON_BACKUP_INTERVAL=1h", "JETON_BACKUP_PASSPHRASE_FILE=" + file}, "", startOptions{})
 	if err != nil || o.Password != "a secret of some length " || strings.Count(log, "ends with a space") != 2 || strings.Contains(log, "some length") {
 		t.Errorf("%q, %v, %s", o.Password, err, log)
@@ -148,17 +148,10 @@ func TestATrailingSpaceStaysInASecretWithAWarning(t *testing.T) {
 
 func TestANewPasswordInWindows1252IsRefused(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "password")
-	writeFile(t, file, "p\xe4ssword\r\n")
+	testkit.WriteFile(t, file, "p\xe4ssword\r\n")
 	if _, _, err := options(t, []string{"ELASTIC_PASSWORD_FILE=" + file}, "", startOptions{}); err == nil || !strings.Contains(err.Error(), "Windows-1252") {
 		t.Error(err)
 	}
 }
 
 const spaced = " pass word " // with its spaces
-
-func writeFile(t *testing.T, path, text string) {
-	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
