@@ -124,12 +124,8 @@ func TestEnrolledTokensAndPeopleWorkAfterAGoldenBackupIsRestored(t *testing.T) {
 						t.Errorf("the new cluster lists the guards %+v", guards)
 					}
 					p.wantNotEnrolled(golden.UnusedString, "does not know this enrollment string")
-					var rotated struct{ Token struct{ Value string } }
 					a := story.Must(t, p.node, http.MethodPost, "/_security/service/plant/press/credential/token/awaited/_rotate", `{"enroll_within":"1h"}`)
-					if err := json.Unmarshal([]byte(a.Body), &rotated); err != nil {
-						t.Fatal(err)
-					}
-					p.wantEnrollsOnce(rotated.Token.Value)
+					p.wantEnrollsOnce(story.BearerOf(t, a))
 					p.wantEnrolledTokens()
 				})
 			})

@@ -25,7 +25,7 @@ func fill(t *testing.T, change func(i int) error) (accepted int) {
 	t.Helper()
 	for ; accepted < 5000; accepted++ {
 		if err := change(accepted); err != nil {
-			expectErrorWith(t, err, "[namespace.budget]")
+			testkit.WantError(t, err, "[namespace.budget]")
 			return accepted
 		}
 	}
@@ -66,7 +66,7 @@ func TestAFullNamespaceRefusesOnlyItsTeamsAdditions(t *testing.T) {
 		n.putAs(ann, "shop/web"), n.putTrustAs(ann, "shop/api/second", wide), n.serviceAs(ann, "shop/cart", `{}`), importErr,
 		rehearsal.PutServiceAccount("shop/web", AccountSettings{}).Err,
 	} {
-		expectErrorWith(t, err, "of its budget of 32kb, most of it for tokens")
+		testkit.WantError(t, err, "of its budget of 32kb, most of it for tokens")
 	}
 	expectPermitted(t, n.putAs(bob, "ads/api"), n.putAs(elastic, "shop/large"), n.serviceAs(elastic, "shop/cart", `{}`))
 
@@ -99,7 +99,7 @@ func TestAFullNamespaceCanNarrowARuleButNotWidenIt(t *testing.T) {
 		`{"allow": {"a": {"accounts": ["shop/api"], ` + paths + `}}, "mode": "observe"}`,
 		`{"allow": {"a": {"accounts": ["shop/api"], ` + paths + `}}, "cors_preflight": true}`,
 	} {
-		expectErrorWith(t, n.serviceAs(ann, ordersName, wider), "[namespace.budget]")
+		testkit.WantError(t, n.serviceAs(ann, ordersName, wider), "[namespace.budget]")
 	}
 	expectPermitted(t, n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"], "methods": ["GET"], `+paths+`}}}`))
 	expectPermitted(t, n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"], "methods": ["GET"], `+strings.Replace(paths, `"]`, `/open"]`, 1)+`}}}`))
@@ -113,9 +113,9 @@ func TestFarBeyondItsBudgetATeamIsToldHowToTakeAccessAway(t *testing.T) {
 		n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"]}}}`))
 	n.setBudget(1 << 10)
 
-	expectErrorWith(t, n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"], "methods": ["GET"]}}}`), "to take access away, remove a rule")
+	testkit.WantError(t, n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"], "methods": ["GET"]}}}`), "to take access away, remove a rule")
 	ci.Claims["ref"], ci.Claims["environment"] = strings.Repeat("r", 1000), strings.Repeat("e", 1000)
-	expectErrorWith(t, n.putTrustAs(ann, "shop/api/ci", ci), "to take access away, delete the trust")
+	testkit.WantError(t, n.putTrustAs(ann, "shop/api/ci", ci), "to take access away, delete the trust")
 	expectPermitted(t, n.serviceAs(ann, ordersName, `{}`), second(n.Delete(t.Context(), ann, resource.Trusts, resource.Trusts.Split("shop/api/ci"), false)))
 }
 
@@ -176,7 +176,7 @@ func TestAnUpgradedClusterOnlyWarnsUntilTheBudgetIsSet(t *testing.T) {
 		t.Errorf("got %+v", u)
 	}
 	n.setBudget(64 << 20)
-	expectErrorWith(t, n.putAs(ann, "shop/web"), "[namespace.budget]")
+	testkit.WantError(t, n.putAs(ann, "shop/web"), "[namespace.budget]")
 }
 
 // storeService stores settings without checking them, which is quicker for large ones.
@@ -196,7 +196,7 @@ func TestImportingAndDeletingKeysFillsTheBudgetWithReceipts(t *testing.T) {
 	if u := n.usages(ann)[0]; u.Largest != "receipts" {
 		t.Errorf("got %+v", u)
 	}
-	expectErrorWith(t, n.putAs(ann, "shop/web"), "the receipts of imported keys cannot be deleted")
+	testkit.WantError(t, n.putAs(ann, "shop/web"), "the receipts of imported keys cannot be deleted")
 	n.setBudget(8 << 10)
 	expectPermitted(t, n.putAs(ann, "shop/web"))
 }

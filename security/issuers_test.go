@@ -61,19 +61,12 @@ func (n *node) expectTrusts(who Identity, f TrustFilter, want string) {
 	}
 }
 
-func expectErrorWith(t *testing.T, err error, text string) {
-	t.Helper()
-	if err == nil || !strings.Contains(err.Error(), text) {
-		t.Errorf("got %v, want an error with %q", err, text)
-	}
-}
-
 func TestATrustNeedsItsIssuerItsAccountAndTheClustersName(t *testing.T) {
 	n := oneNode(t)
 	put := func() error { return n.putTrustAs(elastic, "apps/worker/main", mainBranch) }
-	expectErrorWith(t, put(), "issuer [ci] does not exist")
+	testkit.WantError(t, put(), "issuer [ci] does not exist")
 	n.putIssuer("ci", trust.Issuer{Preset: trust.GitHub})
-	expectErrorWith(t, put(), "jeton settings set oauth.issuer=")
+	testkit.WantError(t, put(), "jeton settings set oauth.issuer=")
 	n.propose(&fsm.PutSettings{Issuer: new("https://jeton.example")})
 	expectError(t, put(), &UnknownAccountError{worker})
 	n.account(true)
@@ -116,14 +109,14 @@ func TestAnIssuerCannotChangeSoThatItsTrustsAdmitStrangers(t *testing.T) {
 	byActor := trust.Trust{Issuer: "own", Claims: map[string]string{"actor": "ann"}}
 	expectPermitted(t, n.putTrustAs(elastic, "apps/worker/ann", byActor))
 	_, _, err := n.PutIssuer(t.Context(), elastic, "own", trust.Issuer{Preset: trust.GitHub})
-	expectErrorWith(t, err, "first change or delete the trust [apps/worker/ann]")
+	testkit.WantError(t, err, "first change or delete the trust [apps/worker/ann]")
 
 	// Nor between the check of a trust and its entry in the log.
 	n.world.BeforeCommit = func([]byte) {
 		n.world.BeforeCommit = nil
 		n.propose(&fsm.PutIssuer{Issuer: fsm.Issuer{Name: "own", ID: "new", URL: "https://gitlab.com"}})
 	}
-	expectErrorWith(t, n.putTrustAs(elastic, "apps/worker/again", byActor), "was changed or deleted a moment ago")
+	testkit.WantError(t, n.putTrustAs(elastic, "apps/worker/again", byActor), "was changed or deleted a moment ago")
 
 	// Nor between the check of the issuer and its entry.
 	n.putIssuer("late", trust.Issuer{URL: "https://issuer.example"})
@@ -132,7 +125,7 @@ func TestAnIssuerCannotChangeSoThatItsTrustsAdmitStrangers(t *testing.T) {
 		n.propose(&fsm.PutTrust{Trust: fsm.Trust{Account: "apps/worker", Name: "late", ID: "1", Issuer: "late", Claims: byActor.Claims}})
 	}
 	_, _, err = n.PutIssuer(t.Context(), elastic, "late", trust.Issuer{Preset: trust.GitHub})
-	expectErrorWith(t, err, "changed a moment ago")
+	testkit.WantError(t, err, "changed a moment ago")
 }
 
 func TestLeavingOutTheURLDoesNotMoveTrustsToThePublicPlatform(t *testing.T) {
@@ -142,7 +135,7 @@ func TestLeavingOutTheURLDoesNotMoveTrustsToThePublicPlatform(t *testing.T) {
 
 	// At gitlab.com, the group platform belongs to a stranger.
 	_, _, err := n.PutIssuer(t.Context(), elastic, "own", trust.Issuer{Preset: trust.GitLab, Audience: "https://other.example"})
-	expectErrorWith(t, err, "keep [url] at https://git.example")
+	testkit.WantError(t, err, "keep [url] at https://git.example")
 	n.putIssuer("own", trust.Issuer{Preset: trust.GitLab, URL: "https://renamed.example"})
 }
 
@@ -155,7 +148,7 @@ func TestWhatHasTrustsIsDeletedOnlyWithForce(t *testing.T) {
 	} {
 		n := oneNode(t).withIssuer()
 		expectPermitted(t, n.putTrustAs(elastic, "apps/worker/main", mainBranch))
-		expectErrorWith(t, second(remove(n, false)), "because it has trusts")
+		testkit.WantError(t, second(remove(n, false)), "because it has trusts")
 		n.expectTrusts(elastic, TrustFilter{}, "apps/worker/main")
 		if found, err := remove(n, true); !found || err != nil {
 			t.Errorf("%s: found %t, %v", name, found, err)

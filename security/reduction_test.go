@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"jeton/internal/resource"
+	"jeton/internal/testing/testkit"
 )
 
 // keyChange has two versions of a record that differ in one key.
@@ -99,6 +100,6 @@ func TestOverItsBudgetATeamCanLowerItsOutageTime(t *testing.T) {
 	n, ann := shop(t)
 	expectPermitted(t, n.serviceAs(elastic, ordersName, `{"outage": "1h"}`))
 	n.setBudget(n.usages(ann)[0].Bytes - 10)
-	expectErrorWith(t, n.serviceAs(ann, ordersName, `{"outage": "10h"}`), "[namespace.budget]")
+	testkit.WantError(t, n.serviceAs(ann, ordersName, `{"outage": "10h"}`), "[namespace.budget]")
 	expectPermitted(t, n.serviceAs(ann, ordersName, `{"outage": "10m"}`))
 }

@@ -1,6 +1,10 @@
 package signin
 
-import "testing"
+import (
+	"testing"
+
+	"jeton/internal/testing/testkit"
+)
 
 // person is somebody whom the provider knows, with a browser and two machines.
 type person struct {
@@ -43,7 +47,7 @@ func (p *person) signInEverywhere() {
 	p.browser.sees("Your sign-in code")
 	p.browser.photograph("code")
 	login.paste(p.browser.read("#code"))
-	says(p.t, login.wait(0), "Signed in to "+p.cluster.url+" as "+p.name)
+	testkit.WantIn(p.t, login.wait(0), "Signed in to "+p.cluster.url+" as "+p.name)
 }
 
 func (p *person) loginOnLaptop() {
@@ -52,7 +56,7 @@ func (p *person) loginOnLaptop() {
 	p.signInFrom(login.address)
 	p.browser.sees("You are signed in. You can close this page.")
 	p.browser.photograph("loopback")
-	says(p.t, login.wait(0), "Signed in to "+p.cluster.url+" as "+p.name)
+	testkit.WantIn(p.t, login.wait(0), "Signed in to "+p.cluster.url+" as "+p.name)
 }
 
 // everywhere calls do for both terminals, once for each node. It relies on nginx's rotation.
@@ -67,7 +71,7 @@ func (p *person) everywhere(do func(*terminal)) {
 // is checks what `jeton whoami` and the console say about the person.
 func (p *person) is(texts ...string) {
 	p.t.Helper()
-	p.everywhere(func(term *terminal) { says(p.t, term.run("whoami"), texts...) })
+	p.everywhere(func(term *terminal) { testkit.WantIn(p.t, term.run("whoami"), texts...) })
 	p.browser.open(p.cluster.url + "/_console/whoami")
 	p.browser.sees(texts...)
 }

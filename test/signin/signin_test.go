@@ -61,8 +61,8 @@ func signsInAndWorks(p *person) {
 	p.browser.fill("account", "apps/ci\r")
 	p.browser.sees("Service account apps/ci was created.")
 	p.laptop.run("token", "create", "apps/ci", "build")
-	says(t, p.server.run("token", "list", "--created-by", p.name), "build")
-	says(t, c.admin.run("user", "list"), p.name)
+	testkit.WantIn(t, p.server.run("token", "list", "--created-by", p.name), "build")
+	testkit.WantIn(t, c.admin.run("user", "list"), p.name)
 
 	p.laptop.run("logout")
 	p.laptop.fail("whoami")
@@ -95,9 +95,9 @@ func isToldWhatIsMissing(p *person, texts ...string) {
 // isDisabledAndEnabled follows signsInAndWorks, and leaves the person signed in everywhere.
 func isDisabledAndEnabled(p *person) {
 	t, c := p.t, p.cluster
-	says(t, c.admin.run("user", "disable", p.name), p.name+" was disabled, and signed out everywhere", "jeton token rotate apps/ci/build")
+	testkit.WantIn(t, c.admin.run("user", "disable", p.name), p.name+" was disabled, and signed out everywhere", "jeton token rotate apps/ci/build")
 	signedOut := func() {
-		p.everywhere(func(term *terminal) { says(t, term.fail("whoami"), "jeton login") })
+		p.everywhere(func(term *terminal) { testkit.WantIn(t, term.fail("whoami"), "jeton login") })
 		p.browser.open(c.url + "/_console/whoami")
 		p.browser.sees("Sign in to Jeton")
 	}
@@ -123,7 +123,7 @@ func losesAGroup(p *person, g *glewlwyd) {
 	g.setGroups(p.username, "everybody")
 	p.server.run("token", "create", "apps/ci", "before") // Jeton learns of groups only at a sign-in.
 	p.loginOnLaptop()
-	p.everywhere(func(term *terminal) { says(t, term.fail("token", "create", "apps/ci", "after"), "HTTP 403") })
+	p.everywhere(func(term *terminal) { testkit.WantIn(t, term.fail("token", "create", "apps/ci", "after"), "HTTP 403") })
 	p.server.run("account", "create", "shop/checkout")
 	p.is("everybody", "shop-admin")
 	if page := p.browser.read("main"); strings.Contains(page, "platform-team") || strings.Contains(page, "superuser") {
@@ -146,7 +146,7 @@ func choosesAnotherAccount(p *person, g *glewlwyd) {
 	authenticateAtGlewlwyd(p.browser, "lee")
 	p.browser.sees("You are signed in.")
 	login.wait(0)
-	says(p.t, p.laptop.run("whoami"), "lee@example.com", groups[200])
+	testkit.WantIn(p.t, p.laptop.run("whoami"), "lee@example.com", groups[200])
 }
 
 // outlastsTheProvider shows that a provider that is down affects only new sign-ins through it.
@@ -163,7 +163,7 @@ func outlastsTheProvider(p *person) {
 	p.browser.fill("password", programtest.Password+"\r")
 	p.browser.sees("You are signed in.")
 	login.wait(0)
-	says(t, emergency.run("whoami"), "elastic")
+	testkit.WantIn(t, emergency.run("whoami"), "elastic")
 
 	p.browser.open(c.url + "/_console/")
 	p.browser.click("Sign out")

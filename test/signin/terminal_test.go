@@ -128,13 +128,3 @@ func (l *login) wait(code int) string {
 	}
 	return l.output.String()
 }
-
-// says fails the test unless the output has all the texts.
-func says(t *testing.T, output string, texts ...string) {
-	t.Helper()
-	for _, text := range texts {
-		if !strings.Contains(output, text) {
-			t.Errorf("%q is not in this output:\n%s", text, output)
-		}
-	}
-}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -43,11 +44,7 @@ func newSite(t *testing.T) *site {
 
 func (s *site) must(t *testing.T, method, path, body string) nodetest.Answer {
 	t.Helper()
-	a := s.Nodes[0].Do(method, path, body)
-	if a.Status != http.StatusOK {
-		t.Fatalf("%s %s: %d %s", method, path, a.Status, a.Body)
-	}
-	return a
+	return story.Must(t, s.Nodes[0], method, path, body)
 }
 
 // discovered describes an issuer on loopback, whose keys the leader finds by discovery.

@@ -45,12 +45,6 @@ func lost(t *testing.T, acknowledged ...string) (c *nodetest.Cluster, survivor *
 	return c, c.Nodes[0], tokens
 }
 
-func uuidOf(t *testing.T, n *nodetest.Node) string {
-	t.Helper()
-	uuid, _ := n.Do(http.MethodGet, "/", "").JSON(t)["cluster_uuid"].(string)
-	return uuid
-}
-
 func TestALostMajorityIsRecoveredFromASurvivor(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
@@ -72,7 +66,7 @@ func TestALostMajorityIsRecoveredFromASurvivor(t *testing.T) {
 		}
 		survivor.RestartAtSameAddress()
 		c.WaitReady()
-		if uuid := uuidOf(t, survivor); uuid != done.ClusterUUID || uuid == before.ClusterUUID {
+		if uuid := story.UUID(t, survivor); uuid != done.ClusterUUID || uuid == before.ClusterUUID {
 			t.Errorf("uuid %q, want %q, and not the previous %q", uuid, done.ClusterUUID, before.ClusterUUID)
 		}
 		if survivor.ID() == before.NodeID {
@@ -90,7 +84,7 @@ func TestALostMajorityIsRecoveredFromASurvivor(t *testing.T) {
 		}
 		c.Eventually("the previous cluster to elect a leader", func() error {
 			for _, old := range c.Nodes[1:] {
-				if uuid := uuidOf(t, old); uuid != before.ClusterUUID {
+				if uuid := story.UUID(t, old); uuid != before.ClusterUUID {
 					return fmt.Errorf("%s says that it is of %s", old.Name, uuid)
 				}
 				if a, err := old.Try(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(after)); err != nil || a.Status != http.StatusUnauthorized {
@@ -155,7 +149,7 @@ func TestAnInterruptedRecoveryResumes(t *testing.T) {
 		}
 		survivor.Restart()
 		c.WaitReady()
-		if uuid := uuidOf(t, survivor); uuid != done.ClusterUUID {
+		if uuid := story.UUID(t, survivor); uuid != done.ClusterUUID {
 			t.Errorf("uuid %q, want %q", uuid, done.ClusterUUID)
 		}
 		story.WantStatus(t, http.StatusOK, survivor.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(kept[0])), "an acknowledged token")

@@ -1,7 +1,6 @@
 package guards_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -38,11 +37,7 @@ type guarded struct {
 func accountToken(t *testing.T, c *nodetest.Cluster, account, name string) string {
 	t.Helper()
 	story.Must(t, c.Leader(), http.MethodPut, "/_security/service/"+account, `{"roles":["superuser"]}`)
-	var created struct{ Token struct{ Value string } }
-	if err := json.Unmarshal([]byte(story.Must(t, c.Leader(), http.MethodPost, tokenPathOf(account, name), "").Body), &created); err != nil {
-		t.Fatal(err)
-	}
-	return created.Token.Value
+	return story.BearerOf(t, story.Must(t, c.Leader(), http.MethodPost, tokenPathOf(account, name), ""))
 }
 
 func tokenPathOf(account, name string) string {

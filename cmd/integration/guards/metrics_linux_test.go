@@ -3,25 +3,12 @@ package guards_test
 import (
 	"fmt"
 	"net/http"
-	"strconv"
-	"strings"
 	"testing"
 
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
-
-// total adds up the series of a metric that have a label.
-func total(n *nodetest.Node, name, label string) (sum float64) {
-	for line := range strings.Lines(n.Do(http.MethodGet, "/metrics", "").Body) {
-		if (strings.HasPrefix(line, name+"{") || strings.HasPrefix(line, name+" ")) && strings.Contains(line, label) {
-			value, _ := strconv.ParseFloat(strings.TrimSpace(line[strings.LastIndexByte(line, ' '):]), 64)
-			sum += value
-		}
-	}
-	return sum
-}
 
 func TestMetricsShowGuardsButNotAsSlowRequestsOrLogins(t *testing.T) {
 	t.Parallel()
@@ -33,23 +20,24 @@ func TestMetricsShowGuardsButNotAsSlowRequestsOrLogins(t *testing.T) {
 		story.Must(t, n, http.MethodPut, "/_jeton/service/"+guardedName, admitsEveryAccount)
 		g := startGuard(t, c, guardedName, n)
 		c.Eventually("the guard renews its lease", func() error {
-			guards, leases := total(n, "jeton_guards", ""), total(n, "jeton_guard_leases", "")
-			if guards != 1 || leases != 1 || total(n, "jeton_http_requests_total", renewals) < 3 {
+			metrics := story.Numbers(t, n)
+			guards, leases := story.Total(metrics, "jeton_guards"), story.Total(metrics, "jeton_guard_leases")
+			if guards != 1 || leases != 1 || story.Total(metrics, "jeton_http_requests_total", renewals) < 3 {
 				return fmt.Errorf("%v guards with %v leases", guards, leases)
 			}
 			return nil
 		})
-		if timed := total(n, "jeton_http_request_duration_seconds_count", renewals); timed != 0 {
+		if timed := story.Total(story.Numbers(t, n), "jeton_http_request_duration_seconds_count", renewals); timed != 0 {
 			t.Errorf("%v renewals count as latency", timed)
 		}
-		if logins := total(n, "jeton_authentications_total", `realm="_service_account"`); logins != 0 {
+		if logins := story.Total(story.Numbers(t, n), "jeton_authentications_total", `realm="_service_account"`); logins != 0 {
 			t.Errorf("%v renewals count as authentications", logins)
 		}
 
 		g.learn(http.MethodGet, "/", nodetest.Bearer(accountToken(t, c, "shop/web", "token")))
 		g.cut.Store(1)
 		story.Must(t, n, http.MethodDelete, tokenPathOf("shop/web", "token"), "")
-		if total(n, "jeton_guard_delays_total", "") == 0 {
+		if story.Total(story.Numbers(t, n), "jeton_guard_delays_total") == 0 {
 			t.Error("a guard that is cut off has not delayed a revocation")
 		}
 		g.cut.Store(0)

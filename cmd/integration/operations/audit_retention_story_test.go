@@ -61,11 +61,7 @@ func accountWithToken(t *testing.T, n *nodetest.Node, name, roles string) nodete
 	t.Helper()
 	path := "/_security/service/" + name
 	story.WantStatus(t, http.StatusOK, n.Do(http.MethodPut, path, `{"roles":[`+roles+`]}`), "create "+name)
-	var created struct{ Token struct{ Value string } }
-	if err := json.Unmarshal([]byte(n.Do(http.MethodPost, path+"/credential/token/t", "").Body), &created); err != nil {
-		t.Fatal(err)
-	}
-	return nodetest.Bearer(created.Token.Value)
+	return nodetest.Bearer(story.BearerOf(t, n.Do(http.MethodPost, path+"/credential/token/t", "")))
 }
 
 func TestRoutineTrafficPushesNoEvidenceOutOfTheAuditLog(t *testing.T) {
@@ -84,13 +80,8 @@ func TestRoutineTrafficPushesNoEvidenceOutOfTheAuditLog(t *testing.T) {
 		story.WantStatus(t, http.StatusOK, n.Do(http.MethodPut, "/_security/service/shop/api", `{"roles":[]}`, teams["shop"]), "a team's change")
 		story.WantStatus(t, http.StatusForbidden, n.Do(http.MethodDelete, "/_security/role/ads", "", teams["shop"]), "a rare denial")
 
-		var issued struct {
-			Token string `json:"access_token"`
-		}
-		if err := json.Unmarshal([]byte(n.Do(http.MethodPost, "/_security/oauth2/token", `{"grant_type":"client_credentials"}`).Body), &issued); err != nil {
-			t.Fatal(err)
-		}
-		story.WantStatus(t, http.StatusOK, n.Do(http.MethodDelete, "/_security/oauth2/token", `{"token":"`+issued.Token+`"}`), "an administrator's revocation")
+		issued := story.PairOf(t, n.Do(http.MethodPost, "/_security/oauth2/token", `{"grant_type":"client_credentials"}`))
+		story.WantStatus(t, http.StatusOK, n.Do(http.MethodDelete, "/_security/oauth2/token", `{"token":"`+issued.Access+`"}`), "an administrator's revocation")
 
 		form := nodetest.Header("Content-Type", "application/x-www-form-urlencoded")
 		for range 100 {

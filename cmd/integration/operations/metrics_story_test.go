@@ -15,20 +15,6 @@ import (
 	"jeton/security/userfile"
 )
 
-// totalOf sums the samples of a metric whose labels contain all of the texts.
-func totalOf(all map[string]float64, name string, labels ...string) (total float64) {
-	for key, value := range all {
-		matches := strings.HasPrefix(key, name+"{")
-		for _, label := range labels {
-			matches = matches && strings.Contains(key, label)
-		}
-		if matches {
-			total += value
-		}
-	}
-	return total
-}
-
 func TestEveryNodeReportsItsMetrics(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
@@ -70,7 +56,7 @@ func TestEveryNodeReportsItsMetrics(t *testing.T) {
 			{1, "jeton_http_requests_total", []string{`route="` + story.WhoAmI + `"`, `code="4xx"`}},
 			{2, "jeton_http_request_duration_seconds_count", []string{`route="` + story.WhoAmI + `"`}},
 		} {
-			if grew := totalOf(after, w.name, w.labels...) - totalOf(before, w.name, w.labels...); grew != w.grows {
+			if grew := story.Total(after, w.name, w.labels...) - story.Total(before, w.name, w.labels...); grew != w.grows {
 				t.Errorf("%s %v grew by %v, want %v", w.name, w.labels, grew, w.grows)
 			}
 		}

@@ -387,8 +387,7 @@ func TestTheRunningNodeReloadsItsFileTokens(t *testing.T) {
 
 // transportAddress is the address for other nodes.
 func transportAddress(p *programtest.Process) string {
-	_, port, _ := strings.Cut(p.Ports[3], "=")
-	return "127.0.0.1:" + port
+	return "127.0.0.1:" + transportPort(p)
 }
 
 // Nodes that first started without settings have each bootstrapped a cluster, which later

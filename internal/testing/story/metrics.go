@@ -60,3 +60,13 @@ func Numbers(t *testing.T, n *nodetest.Node, options ...nodetest.Option) map[str
 	}
 	return found
 }
+
+// Total sums the series of a metric whose labels contain all of the strings.
+func Total(metrics map[string]float64, name string, labels ...string) (total float64) {
+	for series, value := range metrics {
+		if (series == name || strings.HasPrefix(series, name+"{")) && LineWith(series, labels...) {
+			total += value
+		}
+	}
+	return total
+}

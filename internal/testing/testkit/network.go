@@ -86,15 +86,6 @@ func Serve(t testing.TB, handler http.Handler) *httptest.Server {
 	return s
 }
 
-// ServeTLS starts a Server with TLS.
-func ServeTLS(t testing.TB, handler http.Handler) *httptest.Server {
-	t.Helper()
-	s := Server(t, handler)
-	s.StartTLS()
-	s.Client().Transport.(*http.Transport).DialContext = Machine(t).DialContext
-	return s
-}
-
 // Get sends a GET on a new connection. An empty bearer sends no credential.
 func Get(t *testing.T, url, bearer string) (status int, body string, err error) {
 	request, err := http.NewRequestWithContext(Within(t, Patience), http.MethodGet, url, nil)
