@@ -2,7 +2,6 @@ package console_test
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"io"
 	"io/fs"
 	"net/http"
@@ -152,8 +151,7 @@ func TestTheCookieStaysInTheConsole(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.http.ssl.enabled=true"}})
-		roots := x509.NewCertPool()
-		roots.AppendCertsFromPEM(c.CACert())
+		roots := testkit.CertPool(c.CACert())
 		ann := stranger(t, c.Nodes[0])
 		transport := testkit.Transport(t)
 		transport.TLSClientConfig = &tls.Config{RootCAs: roots}

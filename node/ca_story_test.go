@@ -178,8 +178,7 @@ func TestTheCAIsReplacedUnderTraffic(t *testing.T) {
 				return nil
 			})
 		}
-		roots := x509.NewCertPool()
-		roots.AppendCertsFromPEM([]byte(prepared.PEM))
+		roots := testkit.CertPool(prepared.PEM)
 		c.Trust([]byte(prepared.PEM))
 		term := story.Numbers(t, leader)["jeton_cluster_term"]
 		stop := freshConnections(t, c, roots)

@@ -58,8 +58,7 @@ func (g goldenLevel15) options() nodetest.Options {
 func (g goldenLevel15) verifiedRoot(t *testing.T, n *nodetest.Node) string {
 	t.Helper()
 	root, _ := story.Must(t, n, http.MethodGet, "/_jeton/service/bank/vault/_root", "").JSON(t)["root"].(string)
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM([]byte(root))
+	roots := testkit.CertPool(root)
 	if _, err := g.guardCertificate(t, n).Verify(x509.VerifyOptions{DNSName: "vault.example", Roots: roots, CurrentTime: g.Written.Add(30 * time.Minute)}); err != nil {
 		t.Errorf("the guard's certificate from %s: %v", n.Name, err)
 	}

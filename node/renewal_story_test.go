@@ -45,9 +45,7 @@ func shown(t *testing.T, n *nodetest.Node, ca []byte, now func() time.Time) *x50
 }
 
 func tryShown(t *testing.T, n *nodetest.Node, ca []byte, now func() time.Time) (*x509.Certificate, error) {
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(ca)
-	config := &tls.Config{RootCAs: roots, Time: now}
+	config := &tls.Config{RootCAs: testkit.CertPool(ca), Time: now}
 	conn, err := testkit.DialTLS(t, n.URL()[len("https://"):], config)
 	if err != nil {
 		return nil, err

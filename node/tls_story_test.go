@@ -42,8 +42,7 @@ func TestClientsAreServedOverTLSFromTheClustersOwnCA(t *testing.T) {
 	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.StartWith(t, 2, nodetest.Options{Settings: []string{"xpack.security.http.ssl.enabled=true", "http.certificate_names=jeton.apps.svc, 192.0.2.7"}})
-		roots := x509.NewCertPool()
-		roots.AppendCertsFromPEM(c.CACert())
+		roots := testkit.CertPool(c.CACert())
 		client := &http.Client{Transport: &http.Transport{DialContext: testkit.Machine(t).DialContext, TLSClientConfig: &tls.Config{RootCAs: roots}, ForceAttemptHTTP2: true}}
 		defer client.CloseIdleConnections()
 		for _, n := range c.Nodes {
@@ -148,9 +147,7 @@ func writePair(t *testing.T, dir, name string) *x509.CertPool {
 			t.Fatal(err)
 		}
 	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(certPEM)
-	return roots
+	return testkit.CertPool(certPEM)
 }
 
 // production publishes the cluster port on another address than loopback, which puts the node in

@@ -189,8 +189,7 @@ func (a clientAuthority) client(t *testing.T, ca []byte) *http.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(ca)
+	roots := testkit.CertPool(ca)
 	own := &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 	return &http.Client{Transport: &http.Transport{DialContext: testkit.Machine(t).DialContext, DisableKeepAlives: true, TLSClientConfig: &tls.Config{
 		RootCAs:            roots,

@@ -2,7 +2,6 @@ package workloads
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -32,8 +31,7 @@ func newSite(t *testing.T) *site {
 	t.Helper()
 	s := &site{Cluster: nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{"xpack.security.http.ssl.enabled=true"}})}
 	s.Trust(s.CACert())
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(s.CACert())
+	roots := testkit.CertPool(s.CACert())
 	s.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}, Timeout: nodetest.Patience}
 	t.Cleanup(s.client.CloseIdleConnections)
 	s.must(t, "PUT", "/_cluster/settings", `{"persistent":{"oauth.issuer":"`+audience+`"}}`)

@@ -4,7 +4,6 @@ package callers_test
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"io"
 	"log"
 	"net/http"
@@ -37,9 +36,7 @@ func (s shop) getsNothing(http.ResponseWriter, *http.Request) {
 }
 
 func (s shop) trusting(caFile string) *tls.Config {
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM([]byte(testkit.ReadFile(s.T, caFile)))
-	return &tls.Config{RootCAs: roots}
+	return &tls.Config{RootCAs: testkit.CertPool(testkit.ReadFile(s.T, caFile))}
 }
 
 // serveTLS starts a server without a guard.

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -175,9 +173,7 @@ func afterARotation(t *testing.T, w world) {
 
 // A failed attempt leaves the same files as a process that is killed at that moment.
 func survivesCrashes(t *testing.T, w world) {
-	node, _ := url.Parse(w.node.URL())
-	relay := httputil.NewSingleHostReverseProxy(node)
-	relay.Transport = testkit.Transport(t)
+	relay := testkit.ReverseProxy(t, w.node.URL())
 	loses := func(response bool) string {
 		server := testkit.Serve(t, http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 			if r.Method != http.MethodPost {

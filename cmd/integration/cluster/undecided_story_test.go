@@ -3,7 +3,6 @@ package cluster_test
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"net"
 	"net/http"
@@ -25,8 +24,7 @@ func TestANodeThatCannotDecideGivesUpItsConnections(t *testing.T) {
 		n := c.Nodes[0]
 		bearer := "Bearer " + story.Create(t, n, "token")
 		story.Must(t, n, http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.consistency":"quorum"}}`)
-		roots := x509.NewCertPool()
-		roots.AppendCertsFromPEM(c.CACert())
+		roots := testkit.CertPool(c.CACert())
 		c.Nodes[1].Stop()
 		c.Nodes[2].Stop()
 

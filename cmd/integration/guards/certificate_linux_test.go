@@ -47,8 +47,7 @@ func (g *guarded) nextCertificate(previous *tls.Certificate) (next *tls.Certific
 // wantValid verifies a certificate with the service's present root.
 func (g *guarded) wantValid(certificate *tls.Certificate, host string, lifetime time.Duration) {
 	g.t.Helper()
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(fmt.Append(nil, story.Must(g.t, g.c.Leader(), http.MethodGet, guardedPath+"/_root", "").JSON(g.t)["root"]))
+	roots := testkit.CertPool(fmt.Append(nil, story.Must(g.t, g.c.Leader(), http.MethodGet, guardedPath+"/_root", "").JSON(g.t)["root"]))
 	if _, err := certificate.Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: host}); err != nil {
 		g.t.Error(err)
 	}

@@ -216,9 +216,7 @@ func (s *encrypted) openWebSocket() error {
 
 // handshake verifies the guard's certificate with s.root.
 func (s *encrypted) handshake() error {
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM([]byte(s.root))
-	conn, err := tls.Dial("tcp", s.address, &tls.Config{RootCAs: roots})
+	conn, err := tls.Dial("tcp", s.address, &tls.Config{RootCAs: testkit.CertPool(s.root)})
 	if err != nil {
 		return err
 	}

@@ -4,8 +4,6 @@ package people_test
 
 import (
 	"net/http"
-	"net/http/httputil"
-	"net/url"
 	"sync/atomic"
 	"testing"
 
@@ -15,9 +13,7 @@ import (
 func TestASessionDoesNotFailOverToADifferentCluster(t *testing.T) {
 	inShop(t, 1, func(s *shop) {
 		var leaderless atomic.Bool
-		node, _ := url.Parse(s.cluster.Nodes[0].URL())
-		forward := httputil.NewSingleHostReverseProxy(node)
-		forward.Transport = testkit.Transport(s.T)
+		forward := testkit.ReverseProxy(s.T, s.cluster.Nodes[0].URL())
 		own := testkit.Serve(s.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if leaderless.Load() && r.URL.Path != "/_jeton/login/info" {
 				w.WriteHeader(http.StatusServiceUnavailable)

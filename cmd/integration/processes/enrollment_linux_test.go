@@ -3,7 +3,6 @@ package processes_test
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
@@ -118,8 +117,7 @@ func shortTempDir(t *testing.T) string {
 func (h host) signIn(provider *signintest.Provider, url, caFile string) {
 	h.t.Helper()
 	login, stdin, address := h.start(regexp.MustCompile(`(?m)^https\S+\n`), "login", "--no-browser", "--url", url, "--cacert", caFile)
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM([]byte(provider.CA() + testkit.ReadFile(h.t, caFile)))
+	roots := testkit.CertPool(provider.CA() + testkit.ReadFile(h.t, caFile))
 	jar, _ := cookiejar.New(nil) // fails only with options
 	browser := &http.Client{Jar: jar, Transport: testkit.TLSTransport(h.t, &tls.Config{RootCAs: roots})}
 	open := func(address string) signintest.Page {

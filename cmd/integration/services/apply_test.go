@@ -8,8 +8,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -48,17 +46,9 @@ func (a applying) as(account, role string) applying {
 	return a
 }
 
-// reverseProxy returns a handler that passes requests on to the node.
-func (a applying) reverseProxy() http.Handler {
-	target, _ := url.Parse(a.url)
-	proxy := httputil.NewSingleHostReverseProxy(target)
-	proxy.Transport = testkit.Transport(a.T)
-	return proxy
-}
-
 // through puts a proxy before the node. It gives each change to intercept, which may pass it on.
 func (a applying) through(intercept func(w http.ResponseWriter, r *http.Request, node http.Handler)) applying {
-	node := a.reverseProxy()
+	node := testkit.ReverseProxy(a.T, a.url)
 	proxy := testkit.Serve(a.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/_jeton/config") {
 			node.ServeHTTP(w, r)

@@ -59,7 +59,7 @@ func commandsLoseNoUpdate(a applying) {
 // without the configuration, and one whose cluster has such a member.
 func commandsWorkWithoutConditions(a applying) {
 	a.Must("account", "create", "older/ci")
-	node := a.reverseProxy()
+	node := testkit.ReverseProxy(a.T, a.url)
 	for _, status := range []int{http.StatusBadRequest, http.StatusConflict} {
 		proxy := testkit.Serve(a.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Query().Has("if_match") || status == http.StatusBadRequest && r.URL.Path == "/_jeton/config" {

@@ -2,7 +2,6 @@ package tokens_test
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"net/http"
 	"strings"
 	"testing"
@@ -23,8 +22,7 @@ func TestACheckReadsTheTargetAsItWasSentOverEveryProtocol(t *testing.T) {
 		n := c.Nodes[0]
 		story.Must(t, n, http.MethodPut, servicesPath+"shop/orders", `{"public":["/docs"],"forward_keys":true}`)
 		story.Must(t, n, http.MethodPut, servicesPath+"shop/open", `{"public":["/"]}`)
-		roots := x509.NewCertPool()
-		roots.AppendCertsFromPEM(c.CACert())
+		roots := testkit.CertPool(c.CACert())
 		for _, major := range []int{1, 2} {
 			transport := testkit.TLSTransport(t, &tls.Config{RootCAs: roots})
 			transport.ForceAttemptHTTP2 = major == 2

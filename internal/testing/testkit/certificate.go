@@ -44,3 +44,10 @@ func CompanyCertificate(t *testing.T, host string) CertificateFiles {
 	files.Key = write("server.key", "PRIVATE KEY", der, err)
 	return files
 }
+
+// CertPool returns a pool with the certificates, which are in PEM format.
+func CertPool[PEM string | []byte](certificates PEM) *x509.CertPool {
+	pool := x509.NewCertPool()
+	pool.AppendCertsFromPEM([]byte(certificates))
+	return pool
+}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
 	"net/url"
 	"testing"
 	"time"
@@ -104,4 +105,16 @@ func Get(t *testing.T, url, bearer string) (status int, body string, err error) 
 	defer response.Body.Close()
 	data, err := io.ReadAll(response.Body)
 	return response.StatusCode, string(data), err
+}
+
+// ReverseProxy returns a handler that forwards requests to the URL target, on the test's network.
+func ReverseProxy(t testing.TB, target string) http.Handler {
+	t.Helper()
+	parsed, err := url.Parse(target)
+	if err != nil {
+		t.Fatal(err)
+	}
+	proxy := httputil.NewSingleHostReverseProxy(parsed)
+	proxy.Transport = Transport(t)
+	return proxy
 }
