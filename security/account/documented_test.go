@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
+	"jeton/internal/testing/testkit"
 	"jeton/security/account"
 )
 
@@ -15,14 +15,9 @@ import (
 // lists the others, and every built-in role, user and account.
 func TestThePageOfPrivilegesIsComplete(t *testing.T) {
 	const path = "docs/reference/privileges.md"
-	page, err := os.ReadFile("../../" + path)
-	if err != nil {
-		t.Fatal(err)
-	}
 	want := func(heading string, names ...string) {
 		t.Helper()
-		_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
-		section, _, _ = strings.Cut(section, "\n## ")
+		section := testkit.ReadSection(t, "../../"+path, heading)
 		for _, name := range names {
 			if !regexp.MustCompile("(?m)^\\|.*`" + regexp.QuoteMeta(name) + "`").MatchString(section) {
 				t.Errorf("%s: the table under %q lacks %s", path, heading, name)

@@ -13,8 +13,7 @@ var codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
 // codeBlocks returns the matches of codeBlock in one section of a page.
 func codeBlocks(t *testing.T, page, heading string) [][]string {
 	t.Helper()
-	_, section, _ := strings.Cut(testkit.ReadFile(t, "../../"+page), "\n## "+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n## ")
+	section := testkit.ReadSection(t, "../../"+page, heading)
 	blocks := codeBlock.FindAllStringSubmatch(section, -1)
 	if len(blocks) == 0 {
 		t.Fatalf("%s has no code in a section %q", page, heading)

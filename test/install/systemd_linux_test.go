@@ -173,8 +173,7 @@ func TestUnderSystemd(t *testing.T) {
 // documented returns a shell function that runs the commands in a section of a page.
 func documented(t *testing.T, function, page, heading string) string {
 	t.Helper()
-	_, section, _ := strings.Cut(testkit.ReadFile(t, page), "\n## "+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n## ")
+	section := testkit.ReadSection(t, page, heading)
 	var body strings.Builder
 	for _, block := range strings.Split(section, "```sh\n")[1:] {
 		commands, _, _ := strings.Cut(block, "```")

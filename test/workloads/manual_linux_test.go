@@ -113,11 +113,7 @@ func followManual(t *testing.T, dir string) {
 		return []string{"JETON_URL=" + jetonURL, "ACTIONS_ID_TOKEN_REQUEST_TOKEN=job", "ACTIONS_ID_TOKEN_REQUEST_URL=" + runner.URL + "?ref=refs/heads/" + branch}
 	}
 
-	page, err := os.ReadFile("../../docs/call/workload-identity.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	prerequisites, actions, ci := blocksOf(page, "Prerequisites"), blocksOf(page, "GitHub Actions"), blocksOf(page, "GitLab CI")
+	prerequisites, actions, ci := blocksOf(t, "Prerequisites"), blocksOf(t, "GitHub Actions"), blocksOf(t, "GitLab CI")
 	var workflow struct {
 		Env  map[string]string
 		Jobs map[string]struct{ Steps []struct{ Run string } }
@@ -150,9 +146,9 @@ func followManual(t *testing.T, dir string) {
 }
 
 // blocksOf returns the code blocks of one section. It reduces a transcript to its commands.
-func blocksOf(page []byte, heading string) (blocks []string) {
-	_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n## ")
+func blocksOf(t *testing.T, heading string) (blocks []string) {
+	t.Helper()
+	section := testkit.ReadSection(t, "../../docs/call/workload-identity.md", heading)
 	for _, block := range regexp.MustCompile("(?s)```(\\w+)\n(.*?)```").FindAllStringSubmatch(section, -1) {
 		text := block[2]
 		if block[1] == "console" {

@@ -20,12 +20,7 @@ import (
 // documented returns the section of a document with that heading.
 func documented(t *testing.T, document, heading string) string {
 	t.Helper()
-	_, section, ok := strings.Cut(testkit.ReadFile(t, filepath.Join("..", "..", "..", document)), "\n## "+heading+"\n")
-	if !ok {
-		t.Fatalf("%s has no section %q", document, heading)
-	}
-	section, _, _ = strings.Cut(section, "\n## ")
-	return section
+	return testkit.ReadSection(t, filepath.Join("..", "..", "..", document), heading)
 }
 
 // lastBlock returns the last block in that language.

@@ -44,3 +44,14 @@ func OpenToOthers(t *testing.T, dir string) {
 		}
 	}
 }
+
+// ReadSection returns the section of a Markdown file below a second-level heading.
+func ReadSection(t *testing.T, path, heading string) string {
+	t.Helper()
+	_, section, ok := strings.Cut(ReadFile(t, path), "\n## "+heading+"\n")
+	if !ok {
+		t.Fatalf("%s has no section %q", path, heading)
+	}
+	section, _, _ = strings.Cut(section, "\n## ")
+	return section
+}
