@@ -182,9 +182,7 @@ func (p *goldenPlant) wantRuleForPeople() {
 func (p *goldenPlant) guards() map[string]fleet.Instance {
 	p.t.Helper()
 	var list fleet.List
-	if err := json.Unmarshal([]byte(story.Must(p.t, p.node, http.MethodGet, "/_jeton/fleet", "").Body), &list); err != nil {
-		p.t.Fatal(err)
-	}
+	story.Decode(p.t, story.Must(p.t, p.node, http.MethodGet, "/_jeton/fleet", "").Body, &list)
 	guards := map[string]fleet.Instance{}
 	for _, i := range list.Instances {
 		if i.Kind == fleet.Guard {

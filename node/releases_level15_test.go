@@ -72,9 +72,7 @@ func (g goldenLevel15) guardCertificate(t *testing.T, n *nodetest.Node) *x509.Ce
 	send := func(r lending.Request) (response lending.Response) {
 		body, _ := json.Marshal(r) // strings and numbers
 		a := story.Must(t, n, http.MethodPost, "/_jeton/service/bank/vault/_lease", string(body), nodetest.Bearer(g.GuardToken))
-		if err := json.Unmarshal([]byte(a.Body), &response); err != nil {
-			t.Fatal(err)
-		}
+		story.Decode(t, a.Body, &response)
 		return response
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

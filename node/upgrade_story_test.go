@@ -32,9 +32,7 @@ func levels(t *testing.T, n *nodetest.Node) (cluster int, nodes map[string]int) 
 		} `json:"nodes"`
 	}
 	a := n.Do(http.MethodGet, "/_jeton/nodes", "")
-	if err := json.Unmarshal([]byte(a.Body), &body); err != nil {
-		t.Fatalf("%s: %v", a.Body, err)
-	}
+	story.Decode(t, a.Body, &body)
 	nodes = map[string]int{}
 	for _, m := range body.Nodes {
 		nodes[m.Name] = m.Level
@@ -213,13 +211,7 @@ func (g *oldCluster) tellAddresses() {
 
 func (g *oldCluster) readJSON(path string, into any) {
 	g.t.Helper()
-	data, err := os.ReadFile(path)
-	if err == nil {
-		err = json.Unmarshal(data, into)
-	}
-	if err != nil {
-		g.t.Fatalf("%s: %v", path, err)
-	}
+	story.Decode(g.t, testkit.ReadFile(g.t, path), into)
 }
 
 func extract(t *testing.T, archive, dir string) {

@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -30,9 +29,7 @@ func list(t *testing.T, at *nodetest.Node) map[string]listed {
 	a := at.Do(http.MethodGet, story.Members, "")
 	story.WantStatus(t, http.StatusOK, a, "the list of members")
 	var body struct{ Nodes []listed }
-	if err := json.Unmarshal([]byte(a.Body), &body); err != nil {
-		t.Fatal(err)
-	}
+	story.Decode(t, a.Body, &body)
 	byName := map[string]listed{}
 	for _, n := range body.Nodes {
 		byName[n.Name] = n

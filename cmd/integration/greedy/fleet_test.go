@@ -8,6 +8,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/fleet"
 	"jeton/internal/lending"
+	"jeton/internal/testing/story"
 )
 
 func (p *player) largestReport(ports int) request {
@@ -27,7 +28,7 @@ func reportProxies(p *player) {
 		p.as(p.token).must(p.largestReport(fleet.MaxPorts))
 	}
 	var list fleet.List
-	if decode(p.t, p.at(p.t, "GET /_jeton/fleet", p.member).must(request{}).Body, &list); list.Complete || len(list.Truncated) != 1 {
+	if story.Decode(p.t, p.at(p.t, "GET /_jeton/fleet", p.member).must(request{}).Body, &list); list.Complete || len(list.Truncated) != 1 {
 		p.t.Errorf("a list with %d instances does not say that it is truncated", len(list.Instances))
 	}
 }
@@ -41,7 +42,7 @@ func forgetGuards(p *player) {
 	}
 	time.Sleep(time.Minute)
 	var list fleet.List
-	decode(p.t, p.on("GET /_jeton/fleet").must(request{}).Body, &list)
+	story.Decode(p.t, p.on("GET /_jeton/fleet").must(request{}).Body, &list)
 	for _, i := range list.Instances {
 		r := request{path: i.ID}
 		if strings.Contains(p.route, "/_console") {

@@ -8,6 +8,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/lending"
+	"jeton/internal/testing/story"
 	"jeton/node/nodetest"
 	"jeton/security/service"
 )
@@ -21,7 +22,7 @@ func (p *player) as(token string) *player {
 // openSession speaks the protocol of a guard of the usual service, until the row's bounds have been checked.
 func (p *player) openSession() (session string) {
 	var opened lending.Response
-	decode(p.t, p.on("POST "+servicePath+"/_lease").as(p.token).must(request{body: encode(lending.Request{Level: fsm.Level})}).Body, &opened)
+	story.Decode(p.t, p.on("POST "+servicePath+"/_lease").as(p.token).must(request{body: encode(lending.Request{Level: fsm.Level})}).Body, &opened)
 	send := func(r lending.Request) (response lending.Response, ok bool) {
 		r.Session = opened.Session
 		a, err := p.node.Try(http.MethodPost, "/_jeton/service/"+p.named(usual)+"/_lease", encode(r), nodetest.Bearer(p.token))
@@ -46,7 +47,7 @@ func (p *player) borrow(session, token string) (yes lending.Yes) {
 	a := p.as(token).must(request{query: "service=" + p.named(usual), options: []nodetest.Option{
 		nodetest.Header("X-Jeton-Guard", session), nodetest.Header("X-Forwarded-Method", http.MethodGet), nodetest.Header("X-Forwarded-Uri", "/"),
 	}})
-	decode(p.t, a.Header.Get("X-Jeton-Yes"), &yes)
+	story.Decode(p.t, a.Header.Get("X-Jeton-Yes"), &yes)
 	return yes
 }
 
@@ -80,7 +81,7 @@ func borrowByRechecks(p *player) {
 	body := encode(lending.Recheck{Session: session, Requests: slices.Repeat([]lending.OpenRequest{open}, min(3000, 1_000_000/len(encode(open))))})
 	for i := range 50 {
 		var answer lending.Rechecked
-		if decode(p.t, p.as(p.token).must(request{body: body}).Body, &answer); i == 0 && (answer.Requests[0] == nil || answer.Requests[0].ID == 0) {
+		if story.Decode(p.t, p.as(p.token).must(request{body: body}).Body, &answer); i == 0 && (answer.Requests[0] == nil || answer.Requests[0].ID == 0) {
 			p.t.Fatal("the guard gets no loan")
 		}
 	}
@@ -106,7 +107,7 @@ func reportAndOpenSessions(p *player) {
 	p.at(p.t, "PUT "+servicePath, p.member).must(request{body: `{"outage":"24h"}`})
 	for range 1999 {
 		var opened lending.Response
-		decode(p.t, p.must(request{body: encode(lending.Request{Name: padded(1000), Level: fsm.Level, Floor: new(uint64)})}).Body, &opened)
+		story.Decode(p.t, p.must(request{body: encode(lending.Request{Name: padded(1000), Level: fsm.Level, Floor: new(uint64)})}).Body, &opened)
 		if opened.Terms == nil || opened.Terms.Outage == 0 {
 			p.t.Fatal("the guard gets no outage time")
 		}

@@ -332,7 +332,7 @@ func signOut(p *player) {
 func deletesRules(p *player) {
 	var stored struct{ Allow object }
 	body := mostRules()
-	decode(p.t, body, &stored)
+	story.Decode(p.t, body, &stored)
 	name := p.given(servicePath, body)
 	for _, rule := range slices.Sorted(maps.Keys(stored.Allow))[:repetitions] {
 		p.must(request{form: url.Values{"service": {p.named(name)}, "rule": {rule}, "sure": {"yes"}}})

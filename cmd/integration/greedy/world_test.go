@@ -62,14 +62,7 @@ func newWorld(t *testing.T) *world {
 
 func (w *world) read(t *testing.T, path string, into any) {
 	t.Helper()
-	decode(t, story.Must(t, w.node, http.MethodGet, path, "").Body, into)
-}
-
-func decode(t *testing.T, text string, into any) {
-	t.Helper()
-	if err := json.Unmarshal([]byte(text), into); err != nil {
-		t.Fatalf("%v in %.200s", err, text)
-	}
+	story.Decode(t, story.Must(t, w.node, http.MethodGet, path, "").Body, into)
 }
 
 func encode(value any) string {

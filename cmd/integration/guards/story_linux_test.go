@@ -3,7 +3,6 @@ package guards_test
 import (
 	"context"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -359,9 +358,7 @@ func TestCallsThatAGuardDecidesCountAmongTheCallersAndAsUses(t *testing.T) {
 		}
 		g.Close()
 		var report service.Callers
-		if err := json.Unmarshal([]byte(story.Must(t, c.Nodes[0], http.MethodGet, guardedPath+"/_callers", "").Body), &report); err != nil {
-			t.Fatal(err)
-		}
+		story.Decode(t, story.Must(t, c.Nodes[0], http.MethodGet, guardedPath+"/_callers", "").Body, &report)
 		counts := map[string]int64{}
 		for _, caller := range report.Callers {
 			counts[caller.Account+" "+caller.Rule] += caller.Count

@@ -1,7 +1,6 @@
 package operations_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
@@ -37,9 +36,7 @@ func searchAudit(t *testing.T, n *nodetest.Node, query string) (found auditSearc
 	t.Helper()
 	a := n.Do(http.MethodGet, "/_jeton/audit?limit=5000&"+query, "")
 	story.WantStatus(t, http.StatusOK, a, query)
-	if err := json.Unmarshal([]byte(a.Body), &found); err != nil {
-		t.Fatal(err)
-	}
+	story.Decode(t, a.Body, &found)
 	return found
 }
 

@@ -1,7 +1,6 @@
 package operations_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -244,8 +243,6 @@ type times struct {
 func (w *world) token(n *nodetest.Node, name string) times {
 	w.t.Helper()
 	var listed struct{ Tokens map[string]times }
-	if err := json.Unmarshal([]byte(story.Must(w.t, n, http.MethodGet, story.Credentials+"?detail=true", "").Body), &listed); err != nil {
-		w.t.Fatal(err)
-	}
+	story.Decode(w.t, story.Must(w.t, n, http.MethodGet, story.Credentials+"?detail=true", "").Body, &listed)
 	return listed.Tokens[name]
 }

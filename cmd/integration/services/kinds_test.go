@@ -16,6 +16,7 @@ import (
 	"jeton/fsm"
 	"jeton/httpapi/response"
 	"jeton/internal/resource"
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
@@ -146,9 +147,7 @@ func (s subject) storedAt(n *nodetest.Node, as ...nodetest.Option) response.Reco
 	s.t.Helper()
 	var config response.Config
 	got := s.expect("GET", n.Do(http.MethodGet, "/_jeton/config?name="+url.QueryEscape(s.name.String()), "", as...), http.StatusOK)
-	if err := json.Unmarshal([]byte(got.Body), &config); err != nil {
-		s.t.Fatal(err)
-	}
+	story.Decode(s.t, got.Body, &config)
 	for _, record := range config.Records {
 		if string(record.Kind) == s.kind.Name {
 			return record
@@ -264,9 +263,7 @@ func (s subject) rehearse(body string, as []nodetest.Option) string {
 	request, _ := json.Marshal(map[string][]response.Record{"changes": {{Kind: response.RecordKind(s.kind.Name), Name: s.name.String(), Body: json.RawMessage(body)}}})
 	var checked response.CheckedChanges
 	got := s.expect("a dry run", s.cluster.Nodes[0].Do(http.MethodPost, "/_jeton/config/_check", string(request), as...), http.StatusOK)
-	if err := json.Unmarshal([]byte(got.Body), &checked); err != nil {
-		s.t.Fatal(err)
-	}
+	story.Decode(s.t, got.Body, &checked)
 	return checked.Changes[0].Error + checked.Changes[0].Denied
 }
 

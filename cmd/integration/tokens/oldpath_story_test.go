@@ -1,7 +1,6 @@
 package tokens_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -48,9 +47,7 @@ func (g grants) expect(granted nodetest.Answer, scope, roles string) story.Pair 
 	g.t.Helper()
 	pair := story.PairOf(g.t, granted)
 	var who struct{ Roles []string }
-	if err := json.Unmarshal([]byte(story.Must(g.t, g.node, http.MethodGet, story.WhoAmI, "", nodetest.Bearer(pair.Access)).Body), &who); err != nil {
-		g.t.Fatal(err)
-	}
+	story.Decode(g.t, story.Must(g.t, g.node, http.MethodGet, story.WhoAmI, "", nodetest.Bearer(pair.Access)).Body, &who)
 	gotScope, _ := granted.JSON(g.t)["scope"].(string)
 	if gotRoles := strings.Join(who.Roles, " "); gotScope != scope || gotRoles != roles {
 		g.t.Errorf("got the scope %q and the roles %q, want %q and %q", gotScope, gotRoles, scope, roles)

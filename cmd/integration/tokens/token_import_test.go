@@ -12,6 +12,7 @@ import (
 
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 	"jeton/security/token"
@@ -69,9 +70,7 @@ func TestALeakedValueIsEnoughToFindAndRevokeIt(t *testing.T) {
 			Refresh string `json:"refresh_token"`
 		}
 		grant := `{"grant_type":"password","username":"elastic","password":"` + nodetest.Password + `"}`
-		if err := json.Unmarshal([]byte(n.Do(http.MethodPost, "/_security/oauth2/token", grant).Body), &pair); err != nil {
-			t.Fatal(err)
-		}
+		story.Decode(t, n.Do(http.MethodPost, "/_security/oauth2/token", grant).Body, &pair)
 		find := func(verb, value string) (f token.Finding, got commandtest.Outcome) {
 			got = o.Jeton("token", verb, "--value-file", testkit.TempFile(t, value), "-o", "json")
 			if err := json.Unmarshal([]byte(got.Stdout), &f); err != nil {

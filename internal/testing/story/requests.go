@@ -1,6 +1,7 @@
 package story
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -68,4 +69,12 @@ func Answers(t *testing.T, c *nodetest.Cluster, n *nodetest.Node, want int, path
 		return nil
 	})
 	return a
+}
+
+// Decode unmarshals JSON, and fails the test if the JSON does not fit the target.
+func Decode(t *testing.T, text string, into any) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), into); err != nil {
+		t.Fatalf("%v in %.200s", err, text)
+	}
 }
