@@ -17,8 +17,6 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-const minJoinSecret = 32
-
 // mountFiles makes each file a mount point, as `docker run -v ./users:/etc/jeton/users` does.
 func mountFiles(t *testing.T, dir string, files ...string) {
 	t.Helper()

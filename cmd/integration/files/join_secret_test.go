@@ -12,6 +12,8 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
+const minJoinSecret = 32
+
 func joinSecretIn(t *testing.T, path string) string {
 	t.Helper()
 	data, err := os.ReadFile(path)
