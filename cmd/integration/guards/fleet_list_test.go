@@ -35,7 +35,10 @@ func TestTheListHasEachGuardAndProxyAndATeamSeesItsOwn(t *testing.T) {
 		// Proxies report to one node, so the others learn of them only with their next report.
 		s.restartOneByOne()
 		for began := time.Now(); !s.fleet().Complete; time.Sleep(5 * time.Second) {
-			if line := s.finding("guard"); line != "" || time.Since(began) > warmUp {
+			// After three restarts in a row, a guard pauses before it reconnects. Its service was never called.
+			line := s.finding("guard")
+			reconnecting := time.Since(began) < time.Second && strings.Contains(line, "no known call")
+			if line != "" && !reconnecting || time.Since(began) > warmUp {
 				s.Fatalf("the list stays incomplete, or the status says %q", line)
 			}
 		}
