@@ -59,6 +59,7 @@ func TestGuardsAndProxiesFollowACARotation(t *testing.T) {
 		time.Sleep(2 * time.Minute) // both tokens need a renewal
 		s.get(url).want(http.StatusOK, "")
 		for name, process := range map[string]*commandtest.Server{"guard": guard, "proxy": proxy} {
+			process.WaitLogged("cannot use the CA file")
 			if n := process.Stderr.Count("cannot use the CA file"); n != 1 {
 				t.Errorf("the %s has logged the empty file %d times", name, n)
 			}

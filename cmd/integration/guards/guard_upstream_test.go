@@ -123,6 +123,7 @@ func TestAGuardLeadsItsOperatorToTheFlagsForAnHTTPSService(t *testing.T) {
 		for range 3 {
 			answers(t, "http://"+g.address, s.web, http.StatusBadRequest, "Client sent an HTTP request to an HTTPS server.")
 		}
+		g.WaitLogged("it expects TLS")
 		if n := g.Stderr.Count("it expects TLS; change the upstream to " + secure.URL); n < 1 || n > 2 { // a new second may begin
 			t.Errorf("the advice was logged %d times for three requests", n)
 		}
@@ -176,6 +177,7 @@ func TestAGuardSuggestsTheOtherSchemeOnlyWhereItCouldHelp(t *testing.T) {
 		} {
 			g := s.guard("--upstream", c.upstream)
 			answers(t, "http://"+g.address, s.web, c.status, "")
+			g.Stop() // the log is written in the background, and is complete only now
 			_, advice, _ := strings.Cut(g.Stderr.String(), "change the upstream to ")
 			if scheme, _, _ := strings.Cut(advice, ":"); scheme != c.suggested {
 				t.Errorf("%s: the guard suggests %q, want %q:\n%s", name, scheme, c.suggested, g.Stderr.String())
