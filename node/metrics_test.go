@@ -32,6 +32,7 @@ import (
 	"jeton/internal/lending"
 	"jeton/internal/overload"
 	"jeton/internal/system/machine"
+	"jeton/internal/testing/testkit"
 	"jeton/node/internal/clientport"
 	"jeton/node/settings"
 	"jeton/security/audit"
@@ -270,6 +271,7 @@ func everythingMeasured(t *testing.T) measurable {
 	m.registry.Unregister(expiredCollector(nil))
 	m.registry.MustRegister(expiredCollector(func() []fsm.TokenKey { return []fsm.TokenKey{{Account: "shop/api", Name: "nightly"}} }))
 	n.adapter.holders.Store(&[]prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/api/host1", "192.0.2.1:50001", "192.0.2.2:50002")})
+	testkit.Eventually(t, "the leader's report, on which some metrics depend", func() bool { return n.admin.Resilience().Known })
 	families, err := m.registry.Gather()
 	if err != nil {
 		t.Fatal(err)
