@@ -29,8 +29,8 @@ import (
 
 const orders = "shop/orders"
 
-// brokenEstates each begin with the guarded services billing/ledger and shop/orders.
-var brokenEstates = []struct {
+// brokenEstate begins with the guarded services billing/ledger and shop/orders.
+type brokenEstate struct {
 	name     string
 	nodes    int // 1 unless it is set
 	damage   func(*estate)
@@ -40,7 +40,10 @@ var brokenEstates = []struct {
 	advice   string
 	repair   func(*estate) // follows the advice; nil runs the printed command
 	fades    bool          // the finding outlasts the repair for a while
-}{
+	newCode  bool          // nodes without codes cannot report the finding
+}
+
+var brokenEstates = []brokenEstate{
 	{
 		name:     "the only guard is dead",
 		damage:   func(e *estate) { e.call("/", 200); e.entrance.kill(); time.Sleep(absentAfter) },
@@ -140,9 +143,15 @@ var brokenEstates = []struct {
 }
 
 func TestEveryViewShowsTheSameFindingsAndTheirRemediesWork(t *testing.T) {
+	breakAndRepair(t, brokenEstates)
+}
+
+// breakAndRepair checks that every view shows the finding of each estate, and that its advice ends the finding.
+func breakAndRepair(t *testing.T, estates []brokenEstate) {
+	t.Helper()
 	testkit.OnlyIn(t, testkit.Slow)
 	t.Parallel()
-	for _, broken := range brokenEstates {
+	for _, broken := range estates {
 		t.Run(broken.name, func(t *testing.T) {
 			tell(t, cmp.Or(broken.nodes, 1), func(s *site) {
 				e := newEstate(s)
@@ -151,7 +160,9 @@ func TestEveryViewShowsTheSameFindingsAndTheirRemediesWork(t *testing.T) {
 				f := e.wantFirst(broken.severity, broken.title, broken.state)
 				testkit.WantIn(e.T, f.Remedy, broken.advice, f.Command)
 				e.compareLimitedViews()
-				testkit.WantIn(e.T, e.codesThrough(commandtest.WithoutCodes), e.codes())
+				if !broken.newCode {
+					testkit.WantIn(e.T, e.codesThrough(commandtest.WithoutCodes), e.codes())
+				}
 				if f.Command != "" {
 					e.enter(strings.TrimPrefix(f.Command, "jeton "))
 				}
