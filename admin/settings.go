@@ -47,10 +47,15 @@ func (s *Service) PutClusterSettings(ctx context.Context, who security.Identity,
 			change.Budget = nil
 		}
 	}
-	// The same holds for autopilot.repair.
+	// The same holds for autopilot.repair and autopilot.replace_slow_leader.
 	if change.Repair != nil && *change.Repair == "" {
 		if err := s.security.CheckLevel(ctx, &fsm.PutAutopilotSettings{Repair: change.Repair}); errors.Is(err, security.ErrUpgradeFirst) {
 			change.Repair = nil
+		}
+	}
+	if change.ReplaceSlowLeader != nil && *change.ReplaceSlowLeader == "" {
+		if err := s.security.CheckLevel(ctx, &fsm.PutAutopilotSettings{ReplaceSlowLeader: change.ReplaceSlowLeader}); errors.Is(err, security.ErrUpgradeFirst) {
+			change.ReplaceSlowLeader = nil
 		}
 	}
 	switch err := s.security.CheckLevel(ctx, &change.PutSettings); {

@@ -59,7 +59,7 @@ func TestANewClusterHasTheDefaultSettings(t *testing.T) {
 	}
 	want := clustersettings.Autopilot{
 		DeadServerThreshold: 24 * time.Hour, LastContactThreshold: 10 * time.Second,
-		MaxTrailingLogs: 1000, MinQuorum: 3, Repair: true, ServerStabilization: 10 * time.Second,
+		MaxTrailingLogs: 1000, MinQuorum: 3, Repair: true, ReplaceSlowLeader: true, ServerStabilization: 10 * time.Second,
 	}
 	if got := clustersettings.AutopilotOf(n.state.Current()); got != want {
 		t.Errorf("%+v, want %+v", got, want)
@@ -91,7 +91,7 @@ func TestASettingOfAutopilotIsInForceUntilItIsReset(t *testing.T) {
 	n := oneNode(t)
 	all := []string{
 		"autopilot.cleanup_dead_servers=true", "autopilot.dead_server_last_contact_threshold=1h", "autopilot.last_contact_threshold=3s",
-		"autopilot.max_trailing_logs=7", "autopilot.min_quorum=5", "autopilot.repair=false", "autopilot.server_stabilization_time=1m",
+		"autopilot.max_trailing_logs=7", "autopilot.min_quorum=5", "autopilot.repair=false", "autopilot.replace_slow_leader=false", "autopilot.server_stabilization_time=1m",
 	}
 	n.putSettings(all...)
 	n.expectSettings(all...)

@@ -91,6 +91,7 @@ type PutAutopilotSettings struct {
 	MinQuorum           *int64  `json:"min_quorum,omitempty"`
 	Stabilization       *int64  `json:"server_stabilization_time,omitempty"` // milliseconds
 	Repair              *string `json:"repair,omitempty"`
+	ReplaceSlowLeader   *string `json:"replace_slow_leader,omitempty"`
 	// Settings is the rest of the same request. Either all of it is applied or nothing.
 	Settings *PutSettings `json:"settings,omitempty"`
 }
@@ -111,6 +112,7 @@ func (c *PutAutopilotSettings) apply(next *State) Code {
 	assign(&settings.MinQuorum, c.MinQuorum)
 	assign(&settings.Stabilization, c.Stabilization)
 	assign(&settings.Repair, c.Repair)
+	assign(&settings.ReplaceSlowLeader, c.ReplaceSlowLeader)
 	if settings == before {
 		return rest
 	}

@@ -269,6 +269,7 @@ func anyUpkeepCommand() *rapid.Generator[Command] {
 		}
 		c := &PutAutopilotSettings{
 			Repair:              rapid.Ptr(rapid.SampledFrom([]string{"", "true", "false"}), true).Draw(t, "repair"),
+			ReplaceSlowLeader:   rapid.Ptr(rapid.SampledFrom([]string{"", "true", "false"}), true).Draw(t, "replace a slow leader"),
 			CleanupDeadServers:  rapid.Ptr(rapid.SampledFrom([]string{"", "true", "false"}), true).Draw(t, "cleanup"),
 			DeadServerThreshold: rapid.Ptr(anyTime, true).Draw(t, "dead"),
 			LastContact:         rapid.Ptr(anyTime, true).Draw(t, "contact"),

@@ -149,6 +149,7 @@ var goldenProposals = map[string]Proposal{
 		MaxTrailingLogs: new(int64(9007199254740993)), MinQuorum: new(int64(3)), Stabilization: new(int64(10000)),
 		Settings: &PutSettings{Was: 34, Consistency: new("quorum"), Outstanding: 5000},
 	}},
+	"put_autopilot_settings-leader": {ID: "9f1c1601", Seen: 1601, Command: &PutAutopilotSettings{ReplaceSlowLeader: new("false")}},
 	"put_autopilot_settings-of_one": {ID: "9f1c0060", Seen: 39, Command: &PutAutopilotSettings{CleanupDeadServers: new("")}},
 
 	"settle_settings": {ID: "9f1c0036", Seen: 35, Command: &SettleSettings{Version: 9007199254740993}},
@@ -225,6 +226,12 @@ func goldenGivenSnapshotWith(add func(*snapshot)) func() *snapshot {
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenRootsSnapshot()
+	golden.state.autopilot.ReplaceSlowLeader = "false"
+	return golden
+}
+
+func goldenRootsSnapshot() *snapshot {
 	golden := goldenIntegritySnapshot()
 	golden.state.rootSecret = new(Sensitive(goldenRootSecret))
 	return golden

@@ -82,7 +82,7 @@ func levelOfFields(c Command) (level int) {
 		if c.Settings != nil {
 			level = levelOfFields(c.Settings)
 		}
-		return max(level, levelIf(c.Repair != nil, IntegrityLevel))
+		return max(level, levelIf(c.Repair != nil, IntegrityLevel), levelIf(c.ReplaceSlowLeader != nil, slowLeaderLevel))
 	case *StageRestore:
 		for _, r := range c.Records {
 			level = max(level, r.level())

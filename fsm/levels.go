@@ -9,7 +9,10 @@ import (
 // every member runs a release that knows it (see RaiseLevel), and only then may the
 // commands of that level be proposed. A release that adds commands raises Level, and
 // gives them that level in the table.
-const Level = 15
+const Level = 16
+
+// slowLeaderLevel is the feature level of the setting autopilot.replace_slow_leader.
+const slowLeaderLevel = 16
 
 // PeopleLevel is the feature level of people, role mappings and the holders of token values.
 const PeopleLevel = 7

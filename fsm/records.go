@@ -226,6 +226,7 @@ type AutopilotSettings struct {
 	MinQuorum           int64  `json:"min_quorum,omitempty"`                         // members
 	Stabilization       int64  `json:"server_stabilization_time,omitempty"`          // milliseconds
 	Repair              string `json:"repair,omitempty"`                             // "true", "false" or ""
+	ReplaceSlowLeader   string `json:"replace_slow_leader,omitempty"`                // "true", "false" or ""
 }
 
 // CARotation is the state of the latest rotation of the cluster's CA. Its version and

@@ -78,6 +78,13 @@ func readGolden(t *testing.T, file string) []golden {
 	return cases
 }
 
+// additions lets the files stay as they are when the newest feature level rises, or a setting is added.
+var additions = strings.NewReplacer(
+	`"level":9`, fmt.Sprint(`"level":`, fsm.Level),
+	`"repair":"true",`, `"repair":"true","replace_slow_leader":"true",`,
+	`"autopilot.repair":"true",`, `"autopilot.repair":"true","autopilot.replace_slow_leader":"true",`,
+)
+
 func (c golden) check(t *testing.T, a answered) {
 	t.Helper()
 	if got := fmt.Sprint(a.status); got != c.status {
@@ -89,8 +96,7 @@ func (c golden) check(t *testing.T, a answered) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
-	// The files stay as they are when the newest feature level rises.
-	want := regexp.QuoteMeta(strings.ReplaceAll(c.body, `"level":9`, fmt.Sprint(`"level":`, fsm.Level)))
+	want := regexp.QuoteMeta(additions.Replace(c.body))
 	if start, ok := strings.CutSuffix(want, "\n…"); ok {
 		want = start + `\n(?s:.+)`
 	}

@@ -63,6 +63,7 @@ type Autopilot struct {
 	MaxTrailingLogs      uint64
 	MinQuorum            uint64
 	Repair               bool
+	ReplaceSlowLeader    bool
 	ServerStabilization  time.Duration
 }
 
@@ -76,6 +77,7 @@ func AutopilotOf(state *fsm.State) Autopilot {
 		MaxTrailingLogs:      uint64(cmp.Or(k.MaxTrailingLogs, defaults.MaxTrailingLogs)),
 		MinQuorum:            uint64(cmp.Or(k.MinQuorum, defaults.MinQuorum)),
 		Repair:               k.Repair != "false",
+		ReplaceSlowLeader:    k.ReplaceSlowLeader != "false",
 		ServerStabilization:  milliseconds(cmp.Or(k.Stabilization, defaults.Stabilization)),
 	}
 }

@@ -114,6 +114,11 @@ var table = []row{
 		put: func(c *Change, v value) { c.Repair = v.word },
 	},
 	{
+		name: "autopilot.replace_slow_leader", kind: wordSetting, initial: "true", words: []string{"true", "false"},
+		get: func(k *stored) value { return value{word: &k.ReplaceSlowLeader} },
+		put: func(c *Change, v value) { c.ReplaceSlowLeader = v.word },
+	},
+	{
 		name: "autopilot.server_stabilization_time", kind: timeSetting, initial: "10s", least: "1s", most: "1h",
 		get: func(k *stored) value { return value{number: &k.Stabilization} },
 		put: func(c *Change, v value) { c.Stabilization = v.number },
