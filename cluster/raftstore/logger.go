@@ -57,7 +57,7 @@ func (l *Logger) Log(level hclog.Level, msg string, args ...any) {
 			readable[i] = l.names(fmt.Sprint(arg))
 		}
 	}
-	if level < hclog.Error || l.quiet() || aboutPeers(args) || postponesSnapshot(args) {
+	if level < hclog.Error || l.quiet() || aboutPeers(args) || postponesSnapshot(args) || aboutCatchingUp(msg, fmt.Sprint(args...)) {
 		l.log.Log(context.Background(), min(levels[level], slog.LevelDebug), msg, readable...)
 		return
 	}
@@ -88,6 +88,18 @@ func postponesSnapshot(args []any) bool {
 	return strings.Contains(text, errOvertaken.Error()) ||
 		strings.Contains(text, raft.ErrNothingNewToSnapshot.Error()) ||
 		strings.Contains(text, "cannot take snapshot now")
+}
+
+// aboutCatchingUp reports whether a line only says that a follower needs a snapshot, because the leader has compacted
+// its log, or that the network has interrupted that snapshot. The store itself reports entries that it has lost.
+func aboutCatchingUp(msg, args string) bool {
+	switch msg {
+	case "failed to get log":
+		return strings.HasSuffix(args, raft.ErrLogNotFound.Error())
+	case "failed to copy snapshot":
+		return strings.Contains(args, "read tcp") || strings.HasSuffix(args, io.ErrUnexpectedEOF.Error())
+	}
+	return msg == "failed to receive whole snapshot"
 }
 
 func (l *Logger) enabled(level hclog.Level) bool {
