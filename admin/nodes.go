@@ -149,9 +149,10 @@ func (s *Service) nodes(ctx context.Context) NodesInfo {
 	}
 	s.evaluate(info.Nodes)
 	slices.SortFunc(info.Nodes, func(a, b Node) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
+	info.addSlowMembers(overview, s.peers.Self().ID)
 	for _, n := range info.Nodes {
 		// Only a lasting lag or a fault of a read replica is a problem.
-		if p := n.explainState(); !n.Replica || n.late || !p.Is(problem.CatchingUp) {
+		if p := n.explainState(); (!n.Replica || n.late || !p.Is(problem.CatchingUp)) && !slices.Contains(info.Problems, p) {
 			info.Problems = append(info.Problems, problem.Existing(p)...)
 		}
 		if n.Replica && n.late {

@@ -24,6 +24,8 @@ type Autopilot struct {
 	MaxTrailingLogs      uint64
 	// ServerStabilization is how long a new node must have been healthy before it votes.
 	ServerStabilization time.Duration
+	// ReplaceSlowLeader lets a leader step down that has a slow disk, stalled commits or no file descriptors.
+	ReplaceSlowLeader bool
 }
 
 // pilot runs hashicorp/raft-autopilot for one term in which this node leads. Each term

@@ -61,6 +61,7 @@ type Cluster struct {
 	membership *membership
 	barriers   *barriers
 	confirmer  *confirmer
+	stepDown   *stepDown
 
 	// The tasks of every node.
 	leases       *leases
@@ -73,6 +74,7 @@ type Cluster struct {
 	leaderReport *leaderReport
 	topics       *topics
 	upkeep       *upkeep
+	faults       *faults
 
 	catchUps *rounds[uint64] // this node's rounds with the leader
 	// leaderTerm is the latest term in which this node was ready to lead; nil before the
@@ -91,7 +93,7 @@ type Cluster struct {
 	surveyed     broadcast                    // an overview was made or has arrived
 	overview     atomic.Pointer[heldOverview] // nil before the first
 
-	busy       struct{ ready, settle, removals, removal, members, addresses, level, leader, election, seeds, move, others, report, disk, stall, copy, files atomic.Bool }
+	busy       struct{ ready, settle, removals, removal, members, addresses, level, leader, election, seeds, move, others, report, disk, stall, copy, files, machine, commits atomic.Bool }
 	ctx        context.Context // ends when closing
 	cancel     context.CancelFunc
 	background sync.WaitGroup
@@ -143,6 +145,8 @@ func newCluster(cfg Config) *Cluster {
 	c.leaderReport = &leaderReport{c: c}
 	c.topics = &topics{cfg: &c.cfg}
 	c.upkeep = &upkeep{c: c}
+	c.stepDown = &stepDown{c: c}
+	c.faults = &faults{c: c}
 	c.catchUps = &rounds[uint64]{run: c.askIndex, ctx: ctx}
 	return c
 }

@@ -157,7 +157,7 @@ func (c *Cluster) handleSubmit(ctx context.Context, how, from string, body []byt
 // its barrier again: that it was applied before does not show which members hold it.
 func (c *Cluster) commitHere(ctx context.Context, how string, entries [][]byte) (a commitAnswer, err error) {
 	r, ok := c.leading()
-	if how == rpcRevoke && !ok || c.disk.stalled() > 0 {
+	if how == rpcRevoke && !ok || c.disk.stalled() > 0 || c.stepDown.leaves() {
 		return a, peer.ErrNotLeader
 	}
 	index, err := c.apply(ctx, entries)

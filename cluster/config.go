@@ -77,7 +77,7 @@ type Handler func(ctx context.Context, body []byte) ([]byte, error)
 
 // Config is what Open needs. All fields are required but Dial, Bootstrap, Secret,
 // Hosts, Cluster, Others, OtherCluster, Moved, Level, Proposed, WrongSecret, Guards, Repairs, Cured,
-// Installing, Disk, Clock and Pause.
+// Installing, Disk, Lateness, SpareDescriptors, Clock and Pause.
 type Config struct {
 	Self peer.Node
 	// Moved is called regularly with this node, and returns it with its present
@@ -136,6 +136,10 @@ type Config struct {
 	Installing func(index uint64)
 	// Disk watches the free space in Dir; nil: there is always room.
 	Disk *diskspace.Reserve
+	// Lateness returns for how long this node has recently kept its own work waiting; nil: never.
+	Lateness func() time.Duration
+	// SpareDescriptors returns an error if this process has run out of file descriptors; nil: it never does.
+	SpareDescriptors func() error
 	// Clock measures leases; nil is the machine's.
 	Clock func() Reading
 	// Pause is called at the Pause points, where a node that stops for a while could do

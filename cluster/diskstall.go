@@ -3,12 +3,14 @@ package cluster
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/raftstore"
+	"jeton/internal/slowness"
 )
 
 // A leader whose disk is stalled commits nothing. But hashicorp/raft sends heartbeats
@@ -44,6 +46,10 @@ type diskWatch struct {
 	// writtenAt is when entries were last stored, and written reports each time.
 	writtenAt atomic.Pointer[time.Time]
 	written   broadcast
+
+	mu         sync.Mutex
+	writes     slowness.Writes
+	measuredAt time.Time // the end of the latest write in writes
 }
 
 // refusedEntries are the times of the first and the latest error.
@@ -139,7 +145,11 @@ func (l watchedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft
 
 // StoreLogs implements raft.LogStore.
 func (l watchedLog) StoreLogs(entries []*raft.Log) error {
-	err := l.disk.do(func() error { return l.LogStore.StoreLogs(entries) })
+	do := l.disk.do
+	if isSmall(entries) {
+		do = l.disk.measure
+	}
+	err := do(func() error { return l.LogStore.StoreLogs(entries) })
 	l.disk.stored(err)
 	if err == nil && len(entries) > 0 {
 		l.wrote(entries[len(entries)-1])
@@ -186,7 +196,7 @@ func (s watchedStable) SetUint64(key []byte, value uint64) error {
 	return s.disk.do(func() error { return s.StableStore.SetUint64(key, value) })
 }
 
-// stallTransport sends nothing by which this node would lead while its disk is stalled.
+// stallTransport sends nothing by which this node would lead while its disk is stalled, or while it steps down.
 type stallTransport struct {
 	raftstore.Transport
 	c *Cluster
@@ -195,6 +205,9 @@ type stallTransport struct {
 // AppendEntries implements raft.Transport. It waits for the disk: after an error Raft
 // would retry and log several times a second.
 func (t stallTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	for t.c.stepDown.withholds(args.Term) && t.c.ctx.Err() == nil {
+		sleep(t.c.ctx, t.c.timing.Tick)
+	}
 	if t.c.waitForDisk(); t.c.ctx.Err() != nil {
 		return t.c.ctx.Err()
 	}
@@ -203,7 +216,7 @@ func (t stallTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, a
 
 // RequestPreVote implements raft.WithPreVote.
 func (t stallTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	if t.c.DiskStalled() > 0 {
+	if !t.c.mayCampaign() {
 		*resp = raft.RequestPreVoteResponse{RPCHeader: args.RPCHeader, Term: args.Term}
 		return nil
 	}
@@ -215,7 +228,10 @@ func (t stallTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, 
 func (c *Cluster) checkDisk() {
 	c.sleepAbout(diskCheckEvery * c.timing.Heartbeat)
 	if c.ctx.Err() == nil {
-		_ = c.disk.do(func() error { return c.store.SetOwner(c.cfg.Self.ID) }) // reportStall logs it
+		c.faults.checkDescriptors()
+		if !c.disk.slowAndInUse() {
+			_ = c.disk.measure(func() error { return c.store.SetOwner(c.cfg.Self.ID) }) // reportStall logs it
+		}
 		_, _ = c.store.Snapshots.List()
 	}
 }

@@ -48,7 +48,7 @@ func (c *Cluster) leaderEnded(ctx context.Context) bool {
 // two candidates could each get half of the votes.
 func (c *Cluster) replaceLeader() {
 	var since time.Time // when it got the majority
-	for c.ctx.Err() == nil && c.raft.State() == raft.Follower && c.suffrage(c.cfg.Self.ID) == raft.Voter && c.DiskStalled() == 0 &&
+	for c.ctx.Err() == nil && c.raft.State() == raft.Follower && c.suffrage(c.cfg.Self.ID) == raft.Voter && c.mayCampaign() &&
 		(c.sinceLastContact() > c.timing.suspectAfter() || c.leaderEnded(c.ctx)) {
 		term := c.raft.CurrentTerm()
 		ahead, ok := c.backing()
@@ -66,6 +66,8 @@ func (c *Cluster) replaceLeader() {
 		sleep(c.ctx, c.timing.Heartbeat/askAgain)
 	}
 }
+
+func (c *Cluster) mayCampaign() bool { return c.DiskStalled() == 0 && !c.stepDown.underWay() }
 
 // electionBegun reports whether a candidate has just asked for this node's vote. The result of
 // backing may be older than that, and a second candidate would depose the winner.

@@ -59,6 +59,8 @@ func (c *Cluster) housekeep() {
 		c.once(&c.busy.disk, c.checkDisk)
 		c.once(&c.busy.files, c.upkeep.check)
 		c.once(&c.busy.stall, c.reportStall)
+		c.once(&c.busy.machine, c.stepDown.checkMachine)
+		c.once(&c.busy.commits, c.faults.checkCommits)
 		c.once(&c.busy.others, c.findOthers)
 		c.once(&c.busy.report, c.leaderReport.update)
 	}

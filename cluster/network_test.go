@@ -6,6 +6,7 @@ import (
 	"net"
 	"sync"
 	"testing"
+	"time"
 
 	"jeton/cluster/peer"
 	"jeton/internal/testing/testkit"
@@ -19,11 +20,15 @@ type network struct {
 	at      map[string]string // address → node id
 	cut     map[[2]string]bool
 	changed broadcast
+	delays  sync.Map // id of a sender → linkDelay
 
 	dial    peer.DialFunc // on the test's network, which cannot be cut
 	pairing sync.Mutex
 	pairs   net.Listener
 }
+
+// linkDelay returns how long a link needs for that many bytes.
+type linkDelay func(size int) time.Duration
 
 func newNetwork(t testing.TB) *network {
 	t.Helper()
@@ -157,6 +162,12 @@ func (n *network) carry(from, to net.Conn, closed <-chan struct{}, end func(), d
 	for {
 		size, err := from.Read(buffer)
 		if size > 0 {
+			if delay, impaired := n.delays.Load(directions[0][0]); impaired {
+				select {
+				case <-time.After(delay.(linkDelay)(size)):
+				case <-closed:
+				}
+			}
 			if !n.pass(closed, directions...) {
 				return
 			}

@@ -97,6 +97,7 @@ func (r *registry) Autopilot() Autopilot {
 
 // autopilotDefaults are the default settings.
 var autopilotDefaults = Autopilot{
+	ReplaceSlowLeader:   true,
 	DeadServerThreshold: 24 * time.Hour, LastContactThreshold: 10 * time.Second, MaxTrailingLogs: 1000, MinQuorum: 3, ServerStabilization: 10 * time.Second,
 }
 

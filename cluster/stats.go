@@ -19,9 +19,11 @@ type Stats struct {
 	Barriers             uint64  // at this node as the leader
 	BarrierTimeouts      uint64  // barriers that could not wait long enough
 	BarrierSeconds       float64
-	ClockAnomalies       uint64 // leases dropped because a clock jumped
-	LeasesTaken          uint64 // installed at this node
-	Cleanups             uint64 // dead members that this node removed as the leader
+	ClockAnomalies       uint64        // leases dropped because a clock jumped
+	LeasesTaken          uint64        // installed at this node
+	Cleanups             uint64        // dead members that this node removed as the leader
+	StepDowns            uint64        // times that this node gave up its leadership because of a fault
+	DiskWrite            time.Duration // the quickest recent write to the log; 0: unknown
 }
 
 // Stats returns the present figures.
@@ -41,6 +43,8 @@ func (c *Cluster) Stats() Stats {
 		ClockAnomalies:  c.leases.anomalies.Load(),
 		LeasesTaken:     c.leases.taken.Load(),
 		Cleanups:        n.cleanups.Load(),
+		StepDowns:       c.stepDown.count.Load(),
+		DiskWrite:       c.disk.speed().Best,
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
+	"jeton/internal/problem"
+	"jeton/internal/slowness"
 )
 
 // overviewLife is how long an overview is valid: a few times the interval between two.
@@ -25,10 +27,10 @@ type heldOverview struct {
 func (c *Cluster) Overview() (peer.Overview, bool) {
 	held := c.overview.Load()
 	if held == nil || held.Term != c.raft.CurrentTerm() || c.leaderID() == "" {
-		return peer.Overview{}, false
+		return peer.Overview{Slow: c.slowMembers()}, false
 	}
 	o := held.Overview
-	o.Age = c.cfg.Clock().Boot - held.at
+	o.Age, o.Slow = c.cfg.Clock().Boot-held.at, c.slowMembers()
 	return o, o.Age <= overviewLife
 }
 
@@ -97,6 +99,13 @@ type Status struct {
 	Level       int   `json:"level,omitempty"` // the newest feature level that it knows
 	// Closing: the node has stopped its part in the cluster, and is closing its connections.
 	Closing bool `json:"closing,omitempty"`
+	// Disk says how long the node's writes take, and Lateness is the result of Config.Lateness.
+	Disk     slowness.Disk `json:"disk,omitzero"`
+	Lateness time.Duration `json:"lateness,omitempty"`
+	// Occupied is set while the node's Raft is too busy to take the next message.
+	Occupied bool `json:"occupied,omitempty"`
+	// Fault is what the node has found wrong with its file descriptors or its replication.
+	Fault problem.Problem `json:"fault,omitzero"`
 }
 
 // status answers a member that asks for this node's status. A leader adds its overview.
@@ -120,6 +129,7 @@ func (s Status) compareLog(other Status) int {
 func (c *Cluster) ownStatus() Status {
 	s := Status{Index: c.index(), Term: c.raft.CurrentTerm(), LastIndex: c.raft.LastIndex(), LastTerm: c.lastLogTerm(), LastContact: -1, Uncallable: c.reachability.leaderUncallable().Milliseconds(), DiskStalled: c.DiskStalled().Milliseconds(), Level: c.cfg.Level}
 	s.Closing = c.ctx.Err() != nil
+	s.Disk, s.Lateness, s.Occupied, s.Fault = c.disk.speed(), c.lateness(), c.rpcWaits.Load(), c.faults.problem()
 	switch heard := c.raft.LastContact(); {
 	case c.Leads():
 		s.LastContact = 0

@@ -10,6 +10,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/problem"
+	"jeton/internal/slowness"
 )
 
 // survey is how the members have answered a leader in its term.
@@ -29,6 +30,7 @@ type survey struct {
 	round   time.Duration    // the latest, on the boot clock
 	recent  []progress       // this leader's index at each poll within the last peer.BehindAfter
 	settled uint64           // the index that this leader had reached before those polls
+	judge   *slowness.Judge
 }
 
 // progress is the index that a leader had reached at a time, by watch.
@@ -52,6 +54,7 @@ type reported struct {
 func newSurvey(c *Cluster, r *leaderTerm) *survey {
 	now := c.cfg.Clock().Boot
 	s := &survey{c: c, leaderTerm: r, before: map[string]time.Duration{}, asking: map[string]bool{}, answers: map[string]reported{}, failed: map[string]error{}, round: now}
+	s.judge = slowness.NewJudge(c.slowMembers())
 	if held := c.overview.Load(); held != nil {
 		for id, m := range held.Members {
 			if m.Silence >= 0 {
@@ -125,6 +128,7 @@ func (s *survey) begin(id string) bool {
 
 func (s *survey) askOne(id string, body []byte) {
 	status, err := s.c.ownStatus(), error(nil)
+	began := s.watch()
 	if id != s.c.cfg.Self.ID {
 		ctx, cancel := context.WithTimeout(s.c.ctx, askLimit)
 		status = Status{}
@@ -141,6 +145,7 @@ func (s *survey) askOne(id string, body []byte) {
 	defer s.mu.Unlock()
 	delete(s.asking, id)
 	s.failed[id] = err
+	s.notePoll(id, began, status, err)
 	if err == nil {
 		s.answers[id] = reported{status, s.watchLocked(), status.Index < s.settled}
 	}
@@ -243,6 +248,7 @@ func (s *survey) overview(state *autopilot.State) peer.Overview {
 		}
 		o.Members[id] = health
 	}
+	o.Slow = s.findSlow(o.Members)
 	s.c.expect(&o, (voters-1)/2)
 	return o
 }

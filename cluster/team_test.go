@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -77,6 +78,9 @@ type member struct {
 	fatal    chan error
 	journal  *testkit.Log
 	disk     sync.RWMutex // locked while it is stalled
+
+	writeTime atomic.Int64 // of its disk, in nanoseconds
+	starved   atomic.Bool  // it has no file descriptors
 }
 
 // newTeam bootstraps a cluster and lets others join, until it has size voters.
@@ -241,6 +245,8 @@ func (m *member) listenAndOpen(bootstrap bool) {
 		Pause:       m.pause,
 		Removed:     func() { m.removed.Add(1) },
 		Fatal:       func(err error) { m.fatal <- err },
+
+		SpareDescriptors: m.spareDescriptors,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -252,7 +258,15 @@ func (m *member) pause(point string) {
 	if point == PauseDiskWrite {
 		m.disk.RLock()
 		defer m.disk.RUnlock()
+		time.Sleep(time.Duration(m.writeTime.Load()))
 	}
+}
+
+func (m *member) spareDescriptors() error {
+	if m.starved.Load() {
+		return syscall.EMFILE
+	}
+	return nil
 }
 
 // The protocols of the cluster port.

@@ -36,7 +36,7 @@ func (c *Cluster) transfer(ctx context.Context, id string) error {
 	case id == c.cfg.Self.ID:
 		return nil
 	case id == "":
-		if id = c.successor(ctx); id == "" {
+		if id = c.best(c.pollVoters(ctx)); id == "" {
 			return &peer.Refusal{Reason: "no other voter answers, so nobody else can lead; `jeton node list` shows the voters"}
 		}
 	case c.suffrage(id) != raft.Voter:
@@ -57,21 +57,6 @@ func (c *Cluster) transfer(ctx context.Context, id string) error {
 		return &peer.Refusal{Reason: "leadership could not be handed over: " + err.Error() + "; is the other node up to date? `jeton node list` shows it"}
 	}
 	return nil
-}
-
-// successor returns the most up-to-date of the other voters that answer and can write
-// their log, or "".
-func (c *Cluster) successor(ctx context.Context) string {
-	best, most := "", uint64(0)
-	for _, m := range c.Members() {
-		if !m.Voter || m.ID == c.cfg.Self.ID || !c.meantToVote(m.ID) {
-			continue
-		}
-		if s, err := c.statusOf(ctx, m.ID); err == nil && s.DiskStalled == 0 && (best == "" || s.Index > most) {
-			best, most = m.ID, s.Index
-		}
-	}
-	return best
 }
 
 // HandOver makes another voter the leader if this node leads and another can take over:

@@ -347,6 +347,7 @@ func (r registry) Autopilot() cluster.Autopilot {
 		LastContactThreshold: a.LastContactThreshold,
 		MaxTrailingLogs:      a.MaxTrailingLogs,
 		ServerStabilization:  a.ServerStabilization,
+		ReplaceSlowLeader:    a.ReplaceSlowLeader,
 	}
 }
 

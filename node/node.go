@@ -225,7 +225,7 @@ func (n *Node) start(ctx context.Context) error {
 	n.metrics = newMetrics(n.opts.Version, newNodeCollector(n.reading), newCertCollector(n.certReading),
 		newAuditCollector(n.auditStats), newKeyCollector(n.security.FetchedKeys), newBudgetCollector(n.security.LocalBudgets),
 		newOutageCollector(n.security.LocalOutages), expiredCollector(n.expiredInUse), unguardedCollector(n.state.Current),
-		newCallCollector(n.security.LocalCalls()), newLogStoreCollector(n.adapter.logStore), raftMetrics())
+		newCallCollector(n.security.LocalCalls()), newLogStoreCollector(n.adapter.logStore), slownessCollector(n.adapter.cluster.Load), raftMetrics())
 	// Serve clients before joining, which may take long: /livez must answer, and
 	// file tokens work without a cluster.
 	handler := httpapi.New(httpapi.Config{
@@ -384,7 +384,9 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 		Installing:  n.comparer.Installing,
 		Disk:        n.reserve,
 
-		OtherCluster: n.metOtherCluster,
+		OtherCluster:     n.metOtherCluster,
+		Lateness:         func() time.Duration { return n.gate.Lateness().Recent },
+		SpareDescriptors: spareDescriptors,
 	})
 	if err != nil {
 		return err

@@ -61,6 +61,8 @@ type Overview struct {
 	// Short is for how long there have been too few voters for that, in milliseconds.
 	Short   int64                   `json:"short,omitempty"`
 	Members map[string]MemberHealth `json:"members"` // by id
+	// Slow has the members that respond but do not keep up, by id. It is valid even if the rest is too old.
+	Slow map[string]problem.Problem `json:"slow,omitempty"`
 	// Age is how long ago it arrived at this node.
 	Age time.Duration `json:"-"`
 	// OtherClusters names the nodes at discovery.seed_hosts that belong to another

@@ -48,6 +48,9 @@ func (p Problem) ExplainsState() bool {
 	return p.Is(Unreachable, Uncallable, Unrepaired, Rollback, DiskStalled, LeaderLink, Unhealthy, CatchingUp, Settling, Leaving)
 }
 
+// ImpairsLink reports whether the problem can keep its node from reaching healthy nodes and guards.
+func (p Problem) ImpairsLink() bool { return p.Is(Slow, LeaderSlow, CommitsStalled, DescriptorsLow) }
+
 // String returns the sentence for logs, and for the API's warnings.
 func (p Problem) String() string {
 	if p.Remedy == "" {
@@ -106,6 +109,13 @@ var (
 	CatchingUp  = Kind{"node_catching_up", Warning, "NODE is catching up"}
 	Settling    = Kind{"node_settling", Warning, "NODE does not vote yet"}
 	Leaving     = Kind{"node_leaving", Warning, "NODE is leaving"}
+
+	DiskSlow       = Kind{"disk_slow", Warning, "the disk of NODE is slow"}
+	Slow           = Kind{"node_slow", Warning, "NODE has a slow or lossy link"}
+	LeaderSlow     = Kind{"leader_slow", Warning, "the leader NODE has a slow or lossy link"}
+	CommitsStalled = Kind{"commits_stalled", Critical, "the leader NODE commits no change"}
+	MessagesLost   = Kind{"large_messages_lost", Warning, "large messages of NODE are lost"}
+	DescriptorsLow = Kind{"descriptors_low", Critical, "NODE has run out of file descriptors"}
 
 	Damaged      = Kind{"file_damaged", Critical, "NODE has a damaged file, and may not start again"}
 	Diverged     = Kind{"state_differs", Critical, "the state of NODE differs"}

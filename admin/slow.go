@@ -1,0 +1,41 @@
+package admin
+
+import (
+	"cmp"
+	"slices"
+
+	"jeton/cluster/peer"
+	"jeton/internal/problem"
+	"jeton/internal/slowness"
+)
+
+// addSlowMembers adds the leader's findings about members that do not keep up. A node with a bad link sees faults in
+// healthy members, so its finding takes the place of those diagnoses. self is the id of this node.
+func (info *NodesInfo) addSlowMembers(o peer.Overview, self string) {
+	ofLink := func(id string) problem.Problem {
+		if p := o.Slow[id]; p.ImpairsLink() {
+			return p
+		}
+		return problem.Problem{}
+	}
+	var ofLeader problem.Problem
+	if i := slices.IndexFunc(info.Nodes, func(n Node) bool { return n.Leader }); i >= 0 {
+		ofLeader = ofLink(info.Nodes[i].ID)
+	}
+	for i := range info.Nodes {
+		n := &info.Nodes[i]
+		own, health := o.Slow[n.ID], o.Members[n.ID]
+		if own.Severity == problem.Critical { // the cluster is not green
+			info.Problems, n.Problem = append(info.Problems, own), cmp.Or(n.Problem, own.String())
+		} else {
+			info.warn(own)
+		}
+		switch recent := health.Silence >= 0 && health.Silence < slowness.GoneAfter.Milliseconds(); {
+		case !recent:
+		case n.diagnosis.Is(problem.LeaderLink, problem.Unhealthy):
+			n.diagnosis = cmp.Or(own, ofLeader, n.diagnosis)
+		case n.diagnosis.Is(problem.Unreachable):
+			n.diagnosis = cmp.Or(ofLink(n.ID), ofLink(self), n.diagnosis)
+		}
+	}
+}

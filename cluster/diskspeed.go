@@ -1,0 +1,57 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"jeton/internal/slowness"
+)
+
+// smallWrite is the size in bytes up to which a write of entries measures the disk, as the write of checkDisk does.
+// A team can make larger writes slow.
+const smallWrite = 32 << 10
+
+func isSmall(entries []*raft.Log) bool {
+	size := 0
+	for _, entry := range entries {
+		size += len(entry.Data)
+	}
+	return size <= smallWrite
+}
+
+// period is the shortest time between two measurements. It is a little shorter than the time between two checks.
+func (d *diskWatch) period() time.Duration { return d.limit / 2 }
+
+// measure is do for a small write. The time for which the write waits for its turn does not count.
+func (d *diskWatch) measure(write func() error) error {
+	return d.do(func() error {
+		if err := write(); err != nil {
+			return err
+		}
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.measuredAt = time.Now()
+		d.writes.Add(d.measuredAt, time.Since(d.undone.Load().since), d.period())
+		return nil
+	})
+}
+
+// speed includes the write in progress, so that a disk that has just begun to hang does not count as fast.
+func (d *diskWatch) speed() slowness.Disk {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	disk := d.writes.Disk()
+	if undone := d.undone.Load(); undone != nil {
+		disk.Worst = max(disk.Worst, time.Since(undone.since))
+	}
+	return disk
+}
+
+// slowAndInUse reports whether a check of the disk would only delay the entries that measure it anyway.
+func (d *diskWatch) slowAndInUse() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	disk := d.writes.Disk()
+	return disk.Unsteady() && time.Since(d.measuredAt) < d.limit && time.Since(*d.writtenAt.Load()) < d.limit
+}

@@ -1,0 +1,279 @@
+package cluster
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"sync"
+	"testing"
+	"time"
+
+	"jeton/cluster/peer"
+	"jeton/internal/problem"
+	"jeton/internal/slowness"
+	"jeton/internal/testing/testkit"
+)
+
+// promised is how soon a half-broken leader is replaced, and a slow member is named.
+const promised = 15 * time.Second
+
+// halfBroken tells a story about three voters with the default times, in virtual time.
+func halfBroken(t *testing.T, story func(tm *team, leader *member)) {
+	t.Helper()
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3, func(timing *Timing) { *timing = Timing{Stabilization: time.Second} })
+		defer tm.repairAll()
+		time.Sleep(10 * time.Second) // all disks are measured
+		story(tm, tm.leader())
+	})
+}
+
+func (tm *team) repairAll() {
+	for _, m := range tm.members {
+		m.slowDisk(0)
+		m.starved.Store(false)
+	}
+	tm.delays.Clear()
+}
+
+func (m *member) slowDisk(write time.Duration) { m.writeTime.Store(int64(write)) }
+
+func (m *member) impair(delay linkDelay) { m.team.delays.Store(m.self.ID, delay) }
+
+// dropsLargePackets is a link whose MTU is too large for the path.
+func dropsLargePackets(size int) time.Duration {
+	if size > 8900 {
+		return time.Minute
+	}
+	return 0
+}
+
+// lossy returns a link that has to resend two messages in five.
+func lossy() linkDelay {
+	var mu sync.Mutex
+	chance := rand.New(rand.NewPCG(1, 2))
+	return func(int) time.Duration {
+		mu.Lock()
+		defer mu.Unlock()
+		if chance.IntN(5) < 2 {
+			return 200 * time.Millisecond
+		}
+		return 0
+	}
+}
+
+// commitFor proposes entries for that long, whatever their outcome.
+func (m *member) commitFor(d time.Duration) {
+	ctx := within(m.team.t, d)
+	for ; ctx.Err() == nil; wait(ctx, 300*time.Millisecond) {
+		_ = m.Commit(ctx, peer.AnyTerm, command{ID: fmt.Sprint(time.Now())}.entry())
+	}
+}
+
+// proposeLarge does not retry, so only this leader has the entry.
+func (m *member) proposeLarge() {
+	_ = m.Commit(within(m.team.t, time.Second), m.raft.CurrentTerm(), command{ID: "large", Fill: make([]byte, 100<<10)}.entry())
+}
+
+// wantFindings checks for ten seconds that the leader reports exactly these kinds.
+func (tm *team) wantFindings(kinds map[*member]problem.Kind) {
+	tm.t.Helper()
+	want := map[string]problem.Kind{}
+	for m, kind := range kinds {
+		want[m.self.ID] = kind
+	}
+	for range 10 {
+		if got := tm.leader().slowMembers(); !maps.EqualFunc(got, want, func(p problem.Problem, k problem.Kind) bool { return p.Is(k) }) {
+			tm.t.Fatalf("the findings are %v, want %v", got, want)
+		}
+		time.Sleep(time.Second)
+	}
+}
+
+func (tm *team) wantStepDowns(want uint64) {
+	tm.t.Helper()
+	var got uint64
+	for _, m := range tm.running() {
+		got += m.Stats().StepDowns
+	}
+	if got != want {
+		tm.t.Fatalf("leaders have stepped down %d times, want %d", got, want)
+	}
+}
+
+// wantReplaced checks that a different node leads, and commits within a second.
+func (tm *team) wantReplaced(previous *member) {
+	tm.t.Helper()
+	other := tm.others(previous)[0]
+	err := other.Commit(within(tm.t, time.Second), peer.AnyTerm, command{ID: fmt.Sprint(time.Now())}.entry())
+	if err != nil || other.leaderID() == previous.self.ID {
+		tm.t.Fatalf("%s leads, and a commit returns %v", other.name(other.leaderID()), err)
+	}
+}
+
+func (tm *team) wantFindingsClear() {
+	tm.t.Helper()
+	tm.repairAll()
+	time.Sleep(slowness.ClearAfter + 5*time.Second)
+	tm.wantFindings(nil)
+}
+
+func (m *member) takeLeadership() {
+	m.team.t.Helper()
+	if err := m.TransferLeadership(within(m.team.t, patience), m.self.ID); err != nil {
+		m.team.t.Fatal(err)
+	}
+	m.team.eventually("the transfer", func() bool { return m.team.leader() == m })
+}
+
+func TestALeaderWithASlowDiskIsReplacedAndNamed(t *testing.T) {
+	t.Parallel()
+	for _, write := range []time.Duration{400 * time.Millisecond, 2 * time.Second} {
+		t.Run(write.String(), func(t *testing.T) {
+			halfBroken(t, func(tm *team, leader *member) {
+				leader.slowDisk(write)
+				tm.follower().commitFor(promised)
+				tm.wantReplaced(leader)
+				tm.wantFindings(map[*member]problem.Kind{leader: problem.DiskSlow})
+				testkit.WantIn(tm.t, tm.leader().slowMembers()[leader.self.ID].String(), "takes "+write.String(), "revocations wait for n0", "it is safe to stop n0")
+				tm.wantFindingsClear()
+				tm.wantStepDowns(1)
+			})
+		})
+	}
+}
+
+func TestANodeStepsDownOnceInTenMinutes(t *testing.T) {
+	halfBroken(t, func(tm *team, leader *member) {
+		leader.slowDisk(400 * time.Millisecond)
+		time.Sleep(promised)
+		tm.wantReplaced(leader)
+		tm.wantFindingsClear()
+		leader.takeLeadership()
+		leader.slowDisk(400 * time.Millisecond)
+		time.Sleep(8 * time.Minute)
+		tm.wantStepDowns(1)
+		time.Sleep(2 * time.Minute)
+		tm.wantReplaced(leader)
+	})
+}
+
+func TestASlowLeaderStaysWhenSteppingDownIsOffOrCannotHelp(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		prepare func(*team)
+		advice  string
+	}{
+		"the setting is off": {func(tm *team) { tm.autopilot(func(a *Autopilot) { a.ReplaceSlowLeader = false }) }, "transfer-leadership"},
+		"a voter is down":    {func(tm *team) { tm.follower().stop() }, "do not stop n0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			halfBroken(t, func(tm *team, leader *member) {
+				c.prepare(tm)
+				leader.slowDisk(400 * time.Millisecond)
+				leader.commitFor(promised)
+				tm.wantFindings(map[*member]problem.Kind{leader: problem.DiskSlow})
+				testkit.WantIn(tm.t, leader.slowMembers()[leader.self.ID].Remedy, c.advice)
+				if n := leader.journal.Count("code=disk_slow"); n != 1 {
+					tm.t.Errorf("the finding was logged %d times", n)
+				}
+				tm.wantStepDowns(0)
+			})
+		})
+	}
+}
+
+func TestEquallySlowDisksBlameNobody(t *testing.T) {
+	halfBroken(t, func(tm *team, leader *member) {
+		for _, m := range tm.members {
+			m.slowDisk(400 * time.Millisecond)
+		}
+		leader.commitFor(promised)
+		tm.repairAll()
+		tm.wantFindings(nil)
+		tm.wantStepDowns(0)
+	})
+}
+
+func TestATransferAvoidsASlowVoter(t *testing.T) {
+	t.Parallel()
+	for i := range 2 {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			halfBroken(t, func(tm *team, leader *member) {
+				slow, well := tm.others(leader)[i], tm.others(leader)[1-i]
+				slow.slowDisk(300 * time.Millisecond)
+				time.Sleep(promised)
+				leader.HandOver(tm.t.Context())
+				if next := tm.leader(); next != well {
+					tm.t.Errorf("%s leads", next.self.Name)
+				}
+			})
+		})
+	}
+}
+
+func TestALeaderWhoseLargeMessagesAreLostIsReplacedAndNamed(t *testing.T) {
+	halfBroken(t, func(tm *team, leader *member) {
+		leader.impair(dropsLargePackets)
+		leader.proposeLarge()
+		time.Sleep(promised - time.Second)
+		tm.wantReplaced(leader)
+		time.Sleep(slowness.ClearAfter)
+		tm.wantFindings(map[*member]problem.Kind{leader: problem.MessagesLost})
+		tm.wantFindingsClear()
+		tm.waitEqual()
+	})
+}
+
+func TestStalledCommitsAreReportedWhileTheLeaderStays(t *testing.T) {
+	halfBroken(t, func(tm *team, leader *member) {
+		tm.autopilot(func(a *Autopilot) { a.ReplaceSlowLeader = false })
+		leader.impair(dropsLargePackets)
+		leader.proposeLarge()
+		time.Sleep(5 * time.Second)
+		tm.wantFindings(map[*member]problem.Kind{leader: problem.CommitsStalled})
+		testkit.WantIn(tm.t, leader.slowMembers()[leader.self.ID].String(), "do not reach n1, n2", "MTU")
+		tm.wantFindingsClear()
+	})
+}
+
+// The other voters cannot reach each other for a while, so only the node with the longest log can win.
+func TestALeaderThatWinsAgainAndCannotCommitStepsDownAgain(t *testing.T) {
+	halfBroken(t, func(tm *team, leader *member) {
+		others, term := tm.others(leader), leader.raft.CurrentTerm()
+		tm.split(others[:1], others[1:])
+		leader.impair(dropsLargePackets)
+		leader.proposeLarge()
+		tm.eventually("the same node to win", func() bool { return leader.Leads() && leader.raft.CurrentTerm() > term })
+		tm.heal()
+		time.Sleep(promised)
+		tm.wantReplaced(leader)
+		tm.wantStepDowns(2)
+	})
+}
+
+func TestALeaderWithoutFileDescriptorsIsReplacedAndNamed(t *testing.T) {
+	halfBroken(t, func(tm *team, leader *member) {
+		leader.starved.Store(true)
+		time.Sleep(promised)
+		tm.wantReplaced(leader)
+		tm.wantFindings(map[*member]problem.Kind{leader: problem.DescriptorsLow})
+		tm.wantFindingsClear()
+	})
+}
+
+func TestALossyLinkIsNamedAndMovesNoLeader(t *testing.T) {
+	halfBroken(t, func(tm *team, leader *member) {
+		follower := tm.follower()
+		follower.impair(lossy())
+		time.Sleep(2 * promised) // chance decides how soon
+		tm.wantFindings(map[*member]problem.Kind{follower: problem.Slow})
+		tm.wantFindingsClear()
+
+		leader.impair(lossy())
+		time.Sleep(2 * promised)
+		tm.wantFindings(map[*member]problem.Kind{leader: problem.LeaderSlow})
+		tm.wantStepDowns(0)
+	})
+}
