@@ -289,6 +289,29 @@ groups:
             Events are dropped once the queue is full. Read the node's log.
           runbook_url: docs/operate/runbooks.md#jetonauditwriteerrors
 
+      - alert: JetonMemberSlow
+        expr: max by (job, member, code) (jeton_member_slow{code!="commits_stalled"}) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.member }} does not keep up: {{ $labels.code }}"
+          description: >-
+            Revocations may wait for that node. "jeton status" gives the
+            evidence, and says whether it is safe to stop the node.
+          runbook_url: docs/operate/runbooks.md#jetonmemberslow
+
+      - alert: JetonCommitsStalled
+        expr: max by (job, member) (jeton_member_slow{code="commits_stalled"}) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The leader {{ $labels.member }} commits no change"
+          description: >-
+            Its entries do not reach the other voters. Check its MTU.
+          runbook_url: docs/operate/runbooks.md#jetoncommitsstalled
+
       - alert: JetonCommitsSlow
         expr: rate(raft_commitTime_sum[5m]) / rate(raft_commitTime_count[5m]) > 250
         for: 10m

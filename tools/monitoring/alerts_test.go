@@ -48,6 +48,11 @@ func stories() []story {
 		{"a dead member was removed", "JetonMemberCleanedUp", []string{`jeton_autopilot_removals_total` + node1 + ` 0x5 1x30`, `jeton_autopilot_removals_total` + node0 + ` 0x30`}, 10 * m, []string{node1}},
 		{"none was for an hour", "JetonMemberCleanedUp", []string{`jeton_autopilot_removals_total` + node1 + ` 0x5 1x90`}, 80 * m, nil},
 
+		{"a disk stays slow", "JetonMemberSlow", []string{`jeton_member_slow{code="disk_slow", instance="node0", job="jeton", member="node1"} 1x9`, `jeton_member_slow{code="disk_slow", instance="node1", job="jeton", member="node1"} 1x9`}, 3 * m, []string{`{code="disk_slow", job="jeton", member="node1"}`}},
+		{"it recovers", "JetonMemberSlow", []string{`jeton_member_slow{code="disk_slow", job="jeton", member="node1"} 1 1 stale`}, 3 * m, nil},
+		{"a stalled leader stays", "JetonCommitsStalled", []string{`jeton_member_slow{code="commits_stalled", job="jeton", member="node1"} 1x9`}, 2 * m, []string{`{job="jeton", member="node1"}`}},
+		{"it steps down", "JetonCommitsStalled", []string{`jeton_member_slow{code="commits_stalled", job="jeton", member="node1"} 1 stale`}, 2 * m, nil},
+
 		{"an election each minute", "JetonElectionsOften", []string{`jeton_cluster_term` + node0 + ` 2+1x20`, `jeton_cluster_term` + node1 + ` 2+1x20`}, 15 * m, []string{`{job="jeton"}`}},
 		{"one election", "JetonElectionsOften", []string{`jeton_cluster_term` + node0 + ` 2x8 3x20`}, 15 * m, nil},
 
