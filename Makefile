@@ -54,13 +54,13 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 # The suites that a plain `go test` leaves out; see testkit.Suite. `make model SUITES=large` adds one.
 export SUITES
 override SUITES := $(sort slow $(SUITES))
-ageing compose-test damage exhaustive fleet install-test mishaps releases soak: override SUITES += $@
+ageing compose-test damage exhaustive fleet gray install-test mishaps releases soak: override SUITES += $@
 release-test: override SUITES += $@ install-test
 
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods ageing mishaps load figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods ageing mishaps gray load figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
 
 # A line that begins with ##@ is the title of the targets below it.
 help:
@@ -217,6 +217,11 @@ ageing: ## three nodes on the chart's volumes: a week of traffic, a flood of edi
 # STORY=Unmounted or STORY=Overlayfs-stopped-all picks rows. It needs root and mkfs.btrfs.
 mishaps: ## passing and lasting faults of path.data, on one node and on all, compared with 0.6.0 or MISHAPSBASE=commit
 	cd test && $(GO) test ./mishaps -vet=off -v -count 1 -timeout 30m -run 'Mishaps/($(STORY))' $(MISHAPSBASE:%=-mishaps.baseline=%)
+
+# STORY=LeaderDisk or STORY='MTU|Flaps' picks rows. It needs root. The test builds the program without a network.
+gray: ## gray failures under traffic: slow disks, bad links, no file descriptors; docs/internals/testing.md
+	$(GO) list -deps ./cmd/jeton >/dev/null
+	cd test && $(GO) test ./gray -vet=off -v -count 1 -timeout $(TIMEOUT) -run 'Gray/($(STORY))'
 
 releases: ## upgrade clusters of every release, built from the history; check has only the latest
 	cd test && $(GO) test ./releases -v -count 1 -timeout $(TIMEOUT)

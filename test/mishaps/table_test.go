@@ -76,7 +76,7 @@ func rows() (all []*row) {
 
 func TestMishaps(t *testing.T) {
 	testkit.OnlyIn(t, testkit.Mishaps)
-	enterNamespaces(t)
+	programtest.EnterNamespaces(t)
 	if *programFlag == "" {
 		*programFlag = programtest.MustBuild(t)
 	}

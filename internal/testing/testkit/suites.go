@@ -23,6 +23,7 @@ const (
 	Damage     Suite = "damage"
 	Exhaustive Suite = "exhaustive"
 	Fleet      Suite = "fleet"
+	Gray       Suite = "gray"
 	Install    Suite = "install-test"
 	Mishaps    Suite = "mishaps"
 	Release    Suite = "release-test"
@@ -30,7 +31,7 @@ const (
 	Soak       Suite = "soak"
 )
 
-var suites = []Suite{Slow, Large, Ageing, Compose, Damage, Exhaustive, Fleet, Install, Mishaps, Release, Releases, Soak}
+var suites = []Suite{Slow, Large, Ageing, Compose, Damage, Exhaustive, Fleet, Gray, Install, Mishaps, Release, Releases, Soak}
 
 // Chosen reports whether SUITES names the suite. It panics at an unknown name, because a run with a
 // misspelled suite would pass without that suite's tests.

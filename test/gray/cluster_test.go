@@ -1,0 +1,141 @@
+//go:build linux
+
+package gray
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"jeton/client"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
+)
+
+// These index cluster.nodes by each node's role before the fault.
+const (
+	leader   = 0
+	follower = 1
+	replica  = 3
+)
+
+const electedMessage = "this node leads the cluster"
+
+type cluster struct {
+	t     *testing.T
+	nodes []*node
+}
+
+type node struct {
+	*programtest.Process
+	link *link
+	disk disk
+}
+
+// startCluster forms a cluster of three voters with default timing, and a read replica if the row needs one.
+func startCluster(t *testing.T, r row) *cluster {
+	const clientHost = 100
+	c, lan := &cluster{t: t}, &network{subnet: subnets.Add(1), mtu: cmp.Or(r.mtu, 1500)}
+	lan.connect(t, clientHost)
+	c.add(lan, r.leaderWithin, "--bootstrap")
+	c.nodes[leader].WaitLogged(electedMessage) // a reworded message would hide every handover
+	admin := c.client(c.nodes[leader])
+	for len(c.nodes) < max(3, r.at+1) {
+		token, _, err := admin.CreateJoinToken(t.Context(), "")
+		must(t, err)
+		c.add(lan, nil, "--join", token.Reveal())
+	}
+	if r.at == replica {
+		must(t, admin.DemoteNode(t.Context(), c.nodes[replica].Name))
+	}
+	if r.settings != nil {
+		if _, err := admin.ChangeSettings(t.Context(), r.settings); err != nil {
+			t.Errorf("cannot set %v: %v", r.settings, err)
+		}
+	}
+	testkit.Eventually(t, "three voters without findings, led by the first", func() error {
+		time.Sleep(time.Second) // each sample starts a process
+		s := c.status(c.nodes)
+		joining := slices.ContainsFunc(s.Nodes, func(m client.Member) bool { return m.Role == "nonvoter" })
+		if s.Status != "green" || s.Leader != c.nodes[leader].Name || joining || len(s.Findings) > 0 {
+			return fmt.Errorf("%s", s)
+		}
+		return nil
+	})
+	return c
+}
+
+// add starts a node on a new machine. The node inherits its network namespace and seccomp filter from a thread that
+// ends afterwards, so neither needs a name or a cleanup.
+func (c *cluster) add(lan *network, within []string, flags ...string) {
+	n := &node{Process: programtest.NewProcess(c.t, fmt.Sprint("node", len(c.nodes)+1))}
+	n.Program, n.Within = *program, within
+	c.nodes = append(c.nodes, n)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		runtime.LockOSThread()
+		must(c.t, unix.Unshare(unix.CLONE_NEWNET))
+		n.link = lan.connect(c.t, len(c.nodes))
+		listener := interceptSyncs(c.t)
+		n.Ports = []string{"-E", "network.host=" + n.link.address}
+		n.HTTPAddress = n.link.address + ":9200"
+		n.Start(append(flags, "-E", "xpack.security.authc.password_hashing.algorithm=bcrypt4")...)
+		go n.disk.serve(listener, n.HasEnded)
+	}()
+	if <-done; c.t.Failed() {
+		c.t.FailNow()
+	}
+	n.Ready()
+}
+
+func (c *cluster) caFile() string { return filepath.Join(c.nodes[leader].Dir, "data", "ca.crt") }
+
+// client returns a superuser's client, which prefers the first of the nodes.
+func (c *cluster) client(nodes ...*node) *client.Client {
+	api, err := client.New(client.Config{URL: urls(nodes), CAFile: c.caFile(), User: "elastic", Password: programtest.Password})
+	must(c.t, err)
+	return api
+}
+
+func urls(nodes []*node) string {
+	var list []string
+	for _, n := range nodes {
+		list = append(list, "https://"+n.HTTPAddress)
+	}
+	return strings.Join(list, ",")
+}
+
+func rotated(nodes []*node, by int) []*node {
+	return slices.Concat(nodes[by%len(nodes):], nodes[:by%len(nodes)])
+}
+
+type logLine struct {
+	Time       time.Time
+	Level, Msg string
+	raw        string
+}
+
+func (n *node) logSince(start time.Time) (lines []logLine) {
+	for _, raw := range n.LogLines(0) {
+		if line := (logLine{raw: raw}); json.Unmarshal([]byte(raw), &line) == nil && line.Time.After(start) {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
