@@ -21,6 +21,7 @@ type sample struct {
 	Status, Leader string
 	Nodes          []client.Member
 	Findings       []finding // only those that name a node
+	late           bool      // it had node_late, which is left out because it describes the computer that runs the test
 }
 
 type finding struct{ Code, Node, Title, Cause string }
@@ -32,11 +33,13 @@ func (c *cluster) status(nodes []*node) (s sample) {
 	cmd := exec.CommandContext(ctx, *program, "status", "-o", "json")
 	cmd.Env = []string{"JETON_URL=" + urls(nodes), "JETON_CACERT=" + c.caFile(), "JETON_USER=elastic", "JETON_PASSWORD=" + programtest.Password}
 	cmd.Stderr = &stderr
-	out, exit := cmd.Output() // findings also change the exit code
+	out, exit := cmd.Output()
 	if err := json.Unmarshal(out, &s); err != nil {
 		s.err = fmt.Errorf("no report: %w: %s", cmp.Or(ctx.Err(), exit, err), strings.TrimSpace(stderr.String()))
 	}
-	s.Findings = slices.DeleteFunc(s.Findings, func(f finding) bool { return f.Node == "" })
+	isLate := func(f finding) bool { return f.Code == "node_late" }
+	s.late = slices.ContainsFunc(s.Findings, isLate)
+	s.Findings = slices.DeleteFunc(s.Findings, func(f finding) bool { return f.Node == "" || isLate(f) })
 	return s
 }
 

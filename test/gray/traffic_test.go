@@ -14,7 +14,12 @@ import (
 	"jeton/client"
 )
 
-const account = "elastic/kibana"
+const (
+	account = "elastic/kibana"
+	// exhaustedAfter is when changes begin in the rows about descriptors. Earlier changes would leave the followers
+	// with pooled connections to the leader, which hide the fault.
+	exhaustedAfter = 5 * time.Second
+)
 
 // operation is a request or a command.
 type operation struct {
@@ -68,13 +73,25 @@ func startTraffic(c *cluster, r row) *traffic {
 	must(c.t, err)
 
 	tr.faultAt = time.Now().Add(warmUp)
-	tr.every(250*time.Millisecond, func(i int) { tr.createAndRevoke(writers[i%len(writers)], fmt.Sprint("token", i)) })
+	tr.every(250*time.Millisecond, func(i int) {
+		if !r.atFollowers || tr.now() > exhaustedAfter {
+			tr.createAndRevoke(writers[i%len(writers)], fmt.Sprint("token", i))
+		}
+	})
 	tr.every(100*time.Millisecond, func(i int) {
 		by := callers[i%len(callers)]
 		tr.record(&tr.checks, by, func(ctx context.Context) error { return by.check(ctx, valid.Value) })
 	})
 	healthy := slices.Delete(slices.Clone(c.nodes), r.at, r.at+1)
-	tr.every(time.Second, func(i int) { tr.sample(append(rotated(healthy, i), c.nodes[r.at])) })
+	slots := make(chan struct{}, 4) // on a busy computer, more commands would slow each other down without end
+	tr.every(time.Second, func(i int) {
+		select {
+		case slots <- struct{}{}:
+			tr.sample(append(rotated(healthy, i), c.nodes[r.at]))
+			<-slots
+		default:
+		}
+	})
 	return tr
 }
 

@@ -36,6 +36,9 @@ func (r row) judge(tr *traffic) {
 	t.Logf("figures of %s: handover %s; finding %s; create %s; revocation %s; unknown outcomes %d/%d; failed checks %d/%d",
 		r.name, seconds(replaced), seconds(found), summary(creates), summary(revocations),
 		len(unknown), len(changes), len(filter(tr.checks, operation.failed)), len(tr.checks))
+	if late := filter(tr.samples, func(s sample) bool { return s.late }); len(late) > 0 {
+		t.Logf("%d of %d samples have node_late; if %s fails, repeat it on an idle computer", len(late), len(tr.samples), r.name)
+	}
 
 	if r.handover == required && replaced > promise {
 		t.Errorf("the leader is not replaced within %s", promise)
