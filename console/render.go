@@ -19,6 +19,7 @@ import (
 	"jeton/internal/remedy"
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/shell"
+	"jeton/security"
 )
 
 // staticPath changes with the files, so that browsers may keep them.
@@ -72,8 +73,10 @@ func parseLayout(now func() time.Time) *template.Template {
 			}
 			return "this hour"
 		},
+		"rotationDue": func(t security.TokenInfo) bool {
+			return finding.Token{Created: t.Created, LastUsed: t.LastUsed, Expires: t.Expires, Renewable: t.Renewable, RenewalOverdue: t.RenewalOverdue}.RotationDue(now())
+		},
 		"utc":          func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") },
-		"soon":         func(ms int64) bool { return ms != 0 && time.UnixMilli(ms).Sub(now()) < soon },
 		"past":         func(ms int64) bool { return ms != 0 && !time.UnixMilli(ms).After(now()) },
 		"join":         strings.Join,
 		"names":        formatNames,
@@ -145,9 +148,6 @@ func metadataOf[T json.RawMessage | map[string]any](metadata T) map[string]strin
 	}
 	return texts
 }
-
-// soon is how long before its expiry something is marked.
-const soon = finding.Soon
 
 // distance describes a time as people say it: 3 h ago, in 5 d.
 func distance(now, t time.Time) string {

@@ -4,7 +4,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"jeton/fsm"
+	"jeton/internal/finding"
 	"jeton/security"
 	"jeton/security/account"
 )
@@ -15,6 +18,7 @@ const inUseFor = 32 * 24 * time.Hour
 // expiringTokens counts the service tokens that are in use and expire within each time.
 type expiringTokens struct {
 	day, week, month int
+	rotationDue      int
 	// oldValues counts the tokens whose old value is in use, by the end of the grace period.
 	oldValues struct{ day, week, month int }
 }
@@ -39,12 +43,29 @@ func countExpiring(state *fsm.State, now time.Time) (n expiringTokens) {
 	for t := range state.AllServiceTokens() {
 		if t.Expires > now.UnixMilli() && t.LastUsed >= usedSince && !state.RenewsInTime(&t, now.UnixMilli()) { // 0 is never
 			count(t.Account, t.Expires, &n.day, &n.week, &n.month)
+			renewable := t.Renewal != nil
+			facts := finding.Token{Created: t.Created, LastUsed: t.LastUsed, Expires: t.Expires, Renewable: renewable, RenewalOverdue: renewable}
+			if facts.RotationDue(now) && accountWorks(state, t.Account) {
+				n.rotationDue++
+			}
 		}
 		if security.OldValueInUse(&t, now) {
 			count(t.Account, t.Previous.Until, &n.oldValues.day, &n.oldValues.week, &n.oldValues.month)
 		}
 	}
 	return n
+}
+
+func (n *Node) rotationDueGauge() prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "jeton_service_tokens_rotation_due",
+		Help: "Service tokens that are in use, expire within 7 days, and are in the last quarter of their lifetime. They are counted once a minute.",
+	}, func() float64 {
+		if counted := n.adapter.expiring.Load(); counted != nil {
+			return float64(counted.rotationDue)
+		}
+		return 0
+	})
 }
 
 func accountWorks(state *fsm.State, principal string) bool {

@@ -40,7 +40,7 @@ func (all *Tokens) Add(t Token, now time.Time) {
 	if t.PreviousInUse && t.SecondHolder.At == 0 { // a second holder may be an attacker, who must not get the new secret
 		all.PreviousInUse.add(t)
 	}
-	if t.ExpiresWithin(Soon, now) {
+	if t.RotationDue(now) {
 		all.ExpiringSoon++
 	}
 	if !t.expired(now) && now.Sub(t.lastTouched()) >= UnusedFor {
@@ -90,6 +90,21 @@ func (t Token) ExpiresWithin(d time.Duration, now time.Time) bool {
 	return (!t.Renewable || t.RenewalOverdue) && !t.expired(now) && t.Expires != 0 && time.UnixMilli(t.Expires).Sub(now) < d
 }
 
+// RotationDue reports whether the token expires within Soon, and is in the last quarter of its lifetime.
+// A token that lasts less than Soon may have been made for one job, so it must also have been used in the
+// second half of its lifetime. The lifetime counts from the creation, because a rotation records no time.
+func (t Token) RotationDue(now time.Time) bool {
+	if !t.ExpiresWithin(Soon, now) {
+		return false
+	}
+	expires := time.UnixMilli(t.Expires)
+	lifetime := expires.Sub(time.UnixMilli(t.Created))
+	if t.Renewable || lifetime <= 0 { // its renewal is overdue, or a wrong clock has dated its creation
+		return true
+	}
+	return expires.Sub(now) <= lifetime/4 && (lifetime >= Soon || expires.Sub(t.lastTouched()) < lifetime/2)
+}
+
 // lastTouched is the end of the hour in which the token was last used, or else its creation.
 // The API's unused_for counts from the same time.
 func (t Token) lastTouched() time.Time {
@@ -120,7 +135,7 @@ func (a *assessment) checkTokens() {
 		{a.Tokens.ExpiredInUse.Total - SampleSize, Critical, "token_expired", "more tokens have expired", "more expired tokens that are still being sent", "they are marked in", "", "expired"},
 		{a.Tokens.TwoHolders.Total - SampleSize, Critical, "token_copied", "more tokens were copied or stolen", "more tokens that have two holders", "they have second_holder in", "-o json", "holders"},
 		{a.Tokens.PreviousInUse.Total - SampleSize, Warning, "rotation_unfinished", "more rotations are unfinished", "more previous secrets that are still in use", "they are marked in", "", "previous"},
-		{a.Tokens.ExpiringSoon, Warning, "tokens_expiring", "tokens expire soon", "tokens that expire within 7 days", "rotate those that are still needed with --expires, but " + onlyOnce, "--expiring 7d", "expiring-7"},
+		{a.Tokens.ExpiringSoon, Warning, "tokens_expiring", "tokens expire soon", "tokens that are due for rotation and expire within 7 days", "rotate those that are still needed with --expires, but " + onlyOnce, "--expiring 7d", "expiring-7"},
 		{a.Tokens.Unused, Warning, "tokens_unused", "tokens are unused", "tokens that were not used for " + UnusedText, "revoke those that nothing needs; list them with", "--unused " + UnusedText, "unused-90"},
 		{a.Tokens.Imported, Notice, "imported_keys", "imported keys remain", "imported keys that were not rotated yet", "rotate each token " + onlyOnce, "--imported", "imported"},
 	} {

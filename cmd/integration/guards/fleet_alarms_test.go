@@ -1,0 +1,40 @@
+//go:build unix
+
+package guards_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
+)
+
+func TestAShortLivedTokenExpiresSoonOnlyIfItIsUsedNearItsEnd(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		e, n := newEstate(s), s.cluster.Nodes[0]
+		wantDue := func(want int) {
+			e.Helper()
+			time.Sleep(2 * time.Minute) // one upkeep records the use, and the next counts the token
+			if found := e.compareViews().Findings.Urgent(); len(found) != want || want > 0 && found[0].Code != "tokens_expiring" {
+				e.Errorf("want %d findings about expiring tokens: %+v", want, found)
+			}
+			if _, page := e.read(e.browser.Get(n.URL() + "/_console/tokens")); strings.Count(page, `"state warn"`) != want {
+				e.Errorf("the console does not mark %d tokens", want)
+			}
+			if got, exists := story.Numbers(e.T, n)["jeton_service_tokens_rotation_due"]; !exists || got != float64(want) {
+				e.Errorf("the gauge is %v (exists: %v), want %d", got, exists, want)
+			}
+		}
+		e.enter("token create shop/web/job --expires 4h")
+		e.call("/", 200)
+		e.enter("token create shop/web/brief --expires 12m")
+		wantDue(0)
+		testkit.WantIn(e.T, e.Printed(0, "token", "list", "--expiring", "7d"), "shop/web/job")
+
+		time.Sleep(7 * time.Minute)
+		e.call("/", 200)
+		wantDue(1)
+	})
+}
