@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -58,7 +59,8 @@ type Config struct {
 type Clock struct {
 	cfg  Config
 	view atomic.Pointer[view]
-	// Only Run uses these.
+	// mu guards the fields below, and changes of view.
+	mu      sync.Mutex
 	solo    solo
 	differs bool // as last logged
 }
@@ -74,6 +76,7 @@ type view struct {
 	// holdEnd is when the node will believe a leap, on the boot clock; 0: there is no hold.
 	holdEnd time.Duration
 	alone   bool // as in poll
+	jumped  bool // as in solo
 	// floor is a date and not an origin; see floorAtStart. It is zero once the node is alone or the voters have agreed.
 	floor time.Time
 }
@@ -193,6 +196,8 @@ func (c *Clock) compare(ctx context.Context) bool {
 	if len(answers) == 0 || ctx.Err() != nil || ended-began > Tolerance/2 { // the process was paused
 		return false
 	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	p, own, v := c.count(answers, ended), c.origin(), *c.view.Load()
 	if p.alone {
 		v = view{reached: own, settled: true, alone: true}
@@ -201,13 +206,14 @@ func (c *Clock) compare(ctx context.Context) bool {
 		c.solo.follow(v, p.believed, ended)
 	}
 	if !v.reached.IsZero() {
-		v.believed, v.holdEnd = c.solo.reached, c.solo.holdEnd
+		v.believed, v.holdEnd, v.jumped = c.solo.reached, c.solo.holdEnd, c.solo.jumped
 	}
 	if v.settled {
 		v.floor = time.Time{}
 	}
-	if previous := c.view.Swap(&v); previous.holdEnd != v.holdEnd {
+	if previous := c.view.Swap(&v); previous.holdEnd != v.holdEnd || previous.jumped != v.jumped {
 		c.logHold()
+		c.solo.saved = time.Time{} // save now, so that a restart does not undo the change
 	}
 	c.save()
 	c.logChange()

@@ -17,6 +17,9 @@ const (
 	MaxJoinTTL = 30 * 24 * time.Hour
 	// holdOff is how long a node must run before it believes a larger step. Somebody should have looked by then.
 	holdOff = 24 * time.Hour
+	// ordinaryDowntime is the longest gap at a start that is more likely downtime than a wrong date. Expired
+	// service tokens are kept that long, so even a mistake would delete no valid service token.
+	ordinaryDowntime = 7 * 24 * time.Hour
 	// saveInterval must be well below MaxLeap.
 	saveInterval = time.Minute
 )
@@ -31,6 +34,9 @@ type solo struct {
 	holdEnd time.Duration // on the boot clock; 0: there is no hold
 	saved   time.Time
 	guessed bool // reached is only Config.LastRun, so it is neither saved nor sent to other nodes
+	// jumped means that the clock has leaped while the node ran, so downtime does not explain the hold.
+	jumped   bool
+	observed time.Time // the previous origin; zero after a start
 }
 
 func (s *solo) observe(own time.Time, boot time.Duration) {
@@ -50,6 +56,8 @@ func (s *solo) observe(own time.Time, boot time.Duration) {
 	case boot >= s.holdEnd:
 		s.claimed, s.holdEnd = own, boot+holdOff
 	}
+	stepped := !s.observed.IsZero() && own.Sub(s.observed).Abs() > MaxLeap
+	s.jumped, s.observed = s.holdEnd != 0 && (s.jumped || stepped), own
 }
 
 // follow observes the time that a majority has reached. believed has the times that the voters believe.
@@ -89,7 +97,11 @@ func (c *Clock) Hold(name string) problem.Problem {
 		what = "%s finds that the cluster was down for %s, or that the voters' clocks have leaped ahead, so it delays purging expired records"
 	}
 	cause := fmt.Sprintf(what+" for another %s", name, roughly(leap.Abs()), roughly(max(0, v.holdEnd-c.cfg.Boot())))
-	return problem.ClockLeap.At(name, cause, "if the date is wrong, correct it")
+	p := problem.ClockLeap.At(name, cause, "if the date is wrong, correct it")
+	if !v.jumped && leap > 0 && leap <= ordinaryDowntime {
+		p.Severity, p.Title = problem.Notice, "the cluster was down"
+	}
+	return p
 }
 
 func (c *Clock) logHold() {
@@ -105,6 +117,7 @@ type stored struct {
 	Reached    time.Time `json:"reached"`
 	Claimed    time.Time `json:"claimed,omitzero"`
 	HoldMillis int64     `json:"hold_left_in_millis,omitempty"`
+	Jumped     bool      `json:"jumped,omitempty"`
 }
 
 // load treats a damaged file like a missing one, because a node must start all the same.
@@ -115,7 +128,7 @@ func (c *Clock) load() solo {
 		file = stored{Reached: c.cfg.LastRun.Round(0)}
 	}
 	boot := c.cfg.Boot()
-	s := solo{reached: file.Reached.Add(-boot), guessed: guessed}
+	s := solo{reached: file.Reached.Add(-boot), guessed: guessed, jumped: file.Jumped}
 	if file.HoldMillis > 0 {
 		s.claimed, s.holdEnd = file.Claimed.Add(-boot), boot+time.Duration(file.HoldMillis)*time.Millisecond
 	}
@@ -123,16 +136,21 @@ func (c *Clock) load() solo {
 }
 
 func (c *Clock) save() {
-	s, boot := &c.solo, c.cfg.Boot()
+	s := &c.solo
 	if s.guessed || time.Since(s.saved) < saveInterval {
 		return
 	}
 	s.saved = time.Now()
-	file := stored{Reached: s.reached.Add(boot).UTC()}
+	if err := c.write(*s); err != nil {
+		c.cfg.Logger.Warn("cannot save the time that this node has reached; trying again", "error", err)
+	}
+}
+
+func (c *Clock) write(s solo) error {
+	boot := c.cfg.Boot()
+	file := stored{Reached: s.reached.Add(boot).UTC(), Jumped: s.jumped}
 	if s.holdEnd != 0 {
 		file.Claimed, file.HoldMillis = s.claimed.Add(boot).UTC(), (s.holdEnd - boot).Milliseconds()
 	}
-	if err := integrity.WriteJSON(c.cfg.File, file); err != nil {
-		c.cfg.Logger.Warn("cannot save the time that this node has reached; trying again", "error", err)
-	}
+	return integrity.WriteJSON(c.cfg.File, file)
 }
