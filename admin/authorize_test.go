@@ -87,6 +87,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"ConfirmTime", "cluster:admin/jeton/time/confirm",
+		[]string{"manage", "all"},
+		func(ctx context.Context, s *Service, who security.Identity) error {
+			_, err := s.ConfirmTime(ctx, who, s.now())
+			return err
+		},
+	},
+	{
 		"VerifyNodes", "cluster:admin/jeton/nodes/verify",
 		[]string{"manage", "all"},
 		func(ctx context.Context, s *Service, who security.Identity) error {

@@ -18,7 +18,7 @@ import (
 	"jeton/security/token"
 )
 
-// Config is what a Service needs; all fields but Reached, Report, Compare, VerifyFiles, TempDir, RequestTimeout and MaxLevel are required.
+// Config is what a Service needs; all fields but Reached, ConfirmTime, Report, Compare, VerifyFiles, TempDir, RequestTimeout and MaxLevel are required.
 type Config struct {
 	Security *security.Service
 	Peers    Peers
@@ -35,6 +35,8 @@ type Config struct {
 	Logger *slog.Logger
 	// Reached returns the time by which join tokens are dropped, as in security.TimeBounds; nil is Now.
 	Reached func() time.Time
+	// ConfirmTime ends this node's clock hold, or returns why it refuses; nil: the node never has a hold.
+	ConfirmTime func(now time.Time) (refusal string)
 	// Report returns what this node tells the others about itself, beside Stats.
 	Report func() NodeReport
 	// Compare compares the members' states, and VerifyFiles checks this node's files. VerifyNodes needs both.
@@ -62,6 +64,7 @@ type Service struct {
 	newCA        func(cluster string) (fsm.CA, error)
 	now          func() time.Time
 	reached      func() time.Time
+	confirmTime  func(time.Time) string
 	report       func() NodeReport
 	compare      func(context.Context) ([]comparison.Verdict, error)
 	verifyFiles  func(context.Context) FileReport
@@ -80,6 +83,9 @@ func New(c Config) *Service {
 	if c.Reached == nil {
 		c.Reached = c.Now
 	}
+	if c.ConfirmTime == nil {
+		c.ConfirmTime = func(time.Time) string { return "" }
+	}
 	if c.Report == nil {
 		c.Report = func() NodeReport { return NodeReport{} }
 	}
@@ -97,6 +103,7 @@ func New(c Config) *Service {
 		newCA:        c.NewCA,
 		now:          c.Now,
 		reached:      c.Reached,
+		confirmTime:  c.ConfirmTime,
 		report:       c.Report,
 		compare:      c.Compare,
 		verifyFiles:  c.VerifyFiles,
@@ -143,6 +150,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 			return json.Marshal(nodeInfo{NodeStats: s.stats(), NodeReport: s.report(), Index: s.state.Index(), Level: level, Supported: s.state.Level()})
 		},
 		topicFiles:        func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(s.verifyFiles(ctx)) },
+		topicConfirmTime:  fanout.Handler(s.confirmTime),
 		topicRoom:         fanout.Handler(s.roomFor),
 		topicCertificates: func(context.Context, []byte) ([]byte, error) { return json.Marshal(s.certificates()) },
 	}

@@ -150,6 +150,12 @@ type VerifiedNode struct {
 	Reason      string   `json:"reason,omitempty"` // why its files or its state were not checked
 }
 
+// TimeConfirmation is the response of POST /_jeton/time/_confirm.
+type TimeConfirmation struct {
+	Accepted []string          `json:"accepted"` // the sorted names of the members that have no hold now
+	Failed   map[string]string `json:"failed"`   // the reason of each other member, by name
+}
+
 // Person describes somebody who has signed in through the OpenID Connect provider.
 type Person struct {
 	Username string `json:"username"` // oidc:NAME#ID, which no user or account can have

@@ -82,6 +82,7 @@ const (
 	settingsPath   = "/_cluster/settings"
 	findSettings   = "look at GET " + settingsPath + "; sending the same request again is safe"
 	findMembers    = "list the members with GET /_jeton/nodes"
+	findHold       = "send the request again with the current time: it is safe"
 	findCA         = "look at GET /_jeton/ca; sending the same request again is safe"
 	findJoinTokens = "nothing needs to be undone: an unused join token expires by itself. Create another one"
 
@@ -226,6 +227,7 @@ var routes = []route{
 	{methods: "POST", path: "/_jeton/nodes/:name/_demote", handler: (*server).demoteNode, findOut: findMembers},
 	{methods: "POST", path: "/_jeton/nodes/_local/_leave", handler: (*server).leave, findOut: findMembers},
 	{methods: "POST", path: "/_jeton/leadership/_transfer", handler: (*server).transferLeadership, body: optionalBody, action: account.ActionTransferLeadership, findOut: findMembers},
+	{methods: "POST", path: "/_jeton/time/_confirm", handler: (*server).confirmTime, params: params{"now": anything}, findOut: findHold},
 	{methods: "POST", path: "/_jeton/join_token", handler: (*server).createJoinToken, body: optionalBody, action: account.ActionCreateJoinToken, findOut: findJoinTokens},
 	{methods: "GET", path: "/_jeton/ca", handler: (*server).caStatus},
 	{methods: "GET", path: "/_jeton/ca/certificate", handler: (*server).caCertificates, open: true},

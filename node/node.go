@@ -327,6 +327,7 @@ func (n *Node) openServices() error {
 		RequestTimeout:  s.RequestTimeout,
 		Now:             n.clock.Now,
 		Reached:         n.clock.Reached,
+		ConfirmTime:     n.clock.Confirm,
 		Report:          n.report,
 		Compare:         n.comparer.Compare,
 		VerifyFiles:     n.verifyFiles,

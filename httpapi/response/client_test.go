@@ -16,6 +16,7 @@ var update = flag.Bool("update", false, "write client/responses.go")
 var copiedTypes = []struct{ file, names string }{
 	{"httpapi/response/response.go", "Members Member CA CACertificate CANode Restore DueTokens EnrolledTokens TokenNames Backup Counts RestoredRecords"},
 	{"httpapi/response/verification.go", "Verification VerifiedNode"},
+	{"httpapi/response/clock.go", "TimeConfirmation"},
 	{"internal/person/responses.go", "Profile=Person WhoAmI ProviderStatus"},
 	{"internal/remedy/responses.go", "LeftBehind LeftCredential Command=Remedy"},
 	{"internal/fleet/responses.go", "List=Fleet Instance Finding=FleetFinding ForgetResult"},

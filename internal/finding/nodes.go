@@ -26,7 +26,7 @@ const nodeMissing = "node_missing"
 // checkProblems gives a node that is out of order one finding, which also says what the report lacks without that node.
 func (a *assessment) checkProblems() {
 	lacking := map[string][]string{}
-	for _, p := range a.Problems {
+	for _, p := range mergeHolds(a.Problems) {
 		if _, explained := a.ofNode[p.Node]; explained && p.Is(problem.FilesUncompared) {
 			lacking[p.Node] = []string{"files"}
 			continue
@@ -55,6 +55,28 @@ func (a *assessment) checkProblems() {
 	}
 }
 
+// mergeHolds replaces the clock holds of several nodes with the most urgent hold, because they have one cause.
+func mergeHolds(problems []problem.Problem) (merged []problem.Problem) {
+	var holds []problem.Problem
+	var nodes []string
+	for _, p := range problems {
+		if p.Is(problem.ClockLeap) {
+			holds, nodes = append(holds, p), append(nodes, p.Node)
+		} else {
+			merged = append(merged, p)
+		}
+	}
+	if len(holds) < 2 {
+		return problems
+	}
+	hold := slices.MinFunc(holds, func(p, q problem.Problem) int { return p.Severity.Compare(q.Severity) })
+	hold.Node, hold.Cause = "", hold.Cause+" (nodes on hold: "+SomeOf(nodes)+")"
+	if hold.Severity != Notice {
+		hold.Title = "the nodes doubt the date"
+	}
+	return append(merged, hold)
+}
+
 // fromProblem adds the advice that depends on the view, or on the rest of the cluster.
 func (a *assessment) fromProblem(p problem.Problem) Finding {
 	f := Finding{Code: p.Code, Node: p.Node, Severity: p.Severity, Title: p.Title, Cause: p.Cause, Remedy: p.Remedy}
@@ -63,6 +85,8 @@ func (a *assessment) fromProblem(p problem.Problem) Finding {
 		f.Remedy = "start or reconnect the missing voters; until then, the tokens are not shown, nor trusts, services and budgets"
 	case p.Is(problem.VoterMissing):
 		f.Remedy, f.Command = "add a node, which joins with a token from", a.Command("jeton node join-token", "")
+	case p.Is(problem.ClockLeap):
+		f.Remedy, f.Command = f.Remedy+"; if it is right, you can end the hold with", a.Command("jeton node confirm-time", "")
 	case p.Is(problem.Unhealthy):
 		f.Remedy = cmp.Or(f.Remedy, "check its disk and its link to the leader")
 	case p.Is(problem.Unreachable, problem.Unrepaired) && !a.Leaderless(): // a removal would only hide a rollback

@@ -36,6 +36,15 @@ paths:
       summary: Make another voter the leader
       requestBody:
         schema: {type: object, properties: {node: {type: string, description: "Its name. Without it, any voter is chosen."}}}
+  /_jeton/time/_confirm:
+    post:
+      operationId: confirmTime
+      summary: End the hold after a clock jump or downtime
+      x-privileges: [manage]
+      parameters:
+        - {name: now, in: query, required: true, description: The caller's time. Members refuse it if it differs from the cluster's time by over five minutes., schema: {type: string, format: date-time}}
+      responses:
+        "200": {description: "The result, also if members have failed.", schema: {$ref: TimeConfirmation}}
   /_jeton/facts:
     get:
       operationId: getFacts
@@ -205,6 +214,12 @@ components:
         certificate_expires: {type: [string, "null"], format: date-time}
         audit_enabled: {type: boolean, description: It is absent if the node does not answer or runs an older release.}
         provider: {$ref: ProviderStatus}
+    TimeConfirmation:
+      type: object
+      required: [accepted, failed]
+      properties:
+        accepted: {$ref: Strings, description: The sorted names of the members that have no hold now.}
+        failed: {type: object, additionalProperties: {type: string}, description: "The reason of each other member, by name."}
     Verification:
       type: object
       required: [verified, timed_out, nodes]

@@ -84,6 +84,7 @@ const (
 	ActionLeave              = "cluster:admin/jeton/node/leave"
 	ActionPromoteNode        = "cluster:admin/jeton/node/promote"
 	ActionDemoteNode         = "cluster:admin/jeton/node/demote"
+	ActionConfirmTime        = "cluster:admin/jeton/time/confirm"
 	ActionVerifyNodes        = "cluster:admin/jeton/nodes/verify"
 	ActionTransferLeadership = "cluster:admin/jeton/leadership/transfer"
 	ActionRotateCA           = "cluster:admin/jeton/ca/rotate"

@@ -25,7 +25,7 @@ var everyAction = []string{
 	account.ActionGetServiceCredentials, account.ActionClearCache,
 	account.ActionGetCA, account.ActionMetrics, account.ActionGetClusterSettings, account.ActionPutClusterSettings,
 	account.ActionCreateJoinToken, account.ActionRemoveNode, account.ActionPromoteNode, account.ActionDemoteNode, account.ActionLeave, account.ActionTransferLeadership,
-	account.ActionRotateCA, account.ActionVerifyNodes,
+	account.ActionRotateCA, account.ActionVerifyNodes, account.ActionConfirmTime,
 	account.ActionSaveBackup, account.ActionRestoreBackup,
 	actionDeleteUser, actionCreateOAuth,
 }
@@ -43,7 +43,7 @@ func TestAPrivilegeGrantsItsActionsAndNoOthers(t *testing.T) {
 		account.ActionCreateJoinToken, account.ActionRemoveNode, account.ActionPromoteNode, account.ActionDemoteNode, account.ActionLeave, account.ActionTransferLeadership,
 		account.ActionSaveBackup, account.ActionRestoreBackup,
 		account.ActionPutClusterSettings,
-		account.ActionPutClusterSettings, account.ActionRotateCA, account.ActionVerifyNodes,
+		account.ActionPutClusterSettings, account.ActionRotateCA, account.ActionVerifyNodes, account.ActionConfirmTime,
 	}
 	for privilege, granted := range map[string][]string{
 		"none":                                   nil,

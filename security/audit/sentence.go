@@ -194,6 +194,7 @@ var deeds = map[string]string{
 	"raise_level":          "raised the feature level to {level}",
 	"delete_join_token":    "revoked a join token",
 	"create_join_token":    "created a join token",
+	"confirm_time":         "confirmed that the time is {time}",
 	"save_backup":          "saved a backup",
 	"restore_backup":       "restored a backup",
 

@@ -3,10 +3,12 @@
 package guards_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"jeton/internal/finding"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 )
@@ -36,5 +38,43 @@ func TestAShortLivedTokenExpiresSoonOnlyIfItIsUsedNearItsEnd(t *testing.T) {
 		time.Sleep(7 * time.Minute)
 		e.call("/", 200)
 		wantDue(1)
+	})
+}
+
+func TestDowntimeIsOneNoticeThatItsCommandEnds(t *testing.T) {
+	tell(t, 3, func(s *site) {
+		e := newEstate(s)
+		restartAfter := func(downtime time.Duration) {
+			for _, n := range e.cluster.Nodes {
+				n.Stop()
+			}
+			time.Sleep(downtime)
+			for _, n := range e.cluster.Nodes {
+				n.RestartAtSameAddress()
+			}
+			e.cluster.WaitReady()
+			time.Sleep(absentAfter) // the guards reconnect
+		}
+		holds := func() finding.List {
+			return slices.DeleteFunc(e.compareViews().Findings, func(f finding.Finding) bool { return f.Code != "clock_leap" })
+		}
+		for range 2 {
+			restartAfter(11 * time.Minute)
+			found := holds()
+			if len(found) != 1 || found[0].Severity != finding.Notice || found[0].Node != "" {
+				e.Fatalf("want one notice for the cluster: %+v", found)
+			}
+			e.wantWell()
+			testkit.WantIn(e.T, e.as("watcher").Printed(1, "node", "confirm-time"), "manage")
+			e.enter(strings.TrimPrefix(found[0].Command, "jeton "))
+			restartAfter(0)
+			if found := holds(); len(found) > 0 {
+				e.Fatalf("the hold is back after a restart: %+v", found)
+			}
+		}
+
+		e.cluster.Nodes[2].Stop()
+		e.cluster.WaitReady()
+		testkit.WantIn(e.T, e.Printed(1, "node", "confirm-time"), "node0 has accepted", "node2 has not accepted", "did not respond")
 	})
 }

@@ -30,6 +30,7 @@ func NodeCommand(p *cli.Program) *cobra.Command {
 		nodeLeaveCommand(p, &f),
 		nodeTransferLeadershipCommand(p, &f),
 		nodeVerifyCommand(p, &f),
+		nodeConfirmTimeCommand(p, &f),
 		ca,
 	)
 	for _, client := range cmd.Commands() {
