@@ -108,6 +108,8 @@ func stories() []story {
 		{"a clock is a second ahead", "JetonClockDiffers", []string{`jeton_clock_offset_seconds` + node2 + ` 1x30`}, 5 * m, nil},
 
 		{"one alert for all nodes", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x30`, `jeton_service_tokens_expiring{instance="node1", job="jeton", within="7d"} 2x10 0 2x20`}, 20 * m, []string{`{job="jeton"}`}},
+		{"made for four hours", "JetonTokensExpire", []string{`jeton_service_tokens_rotation_due{instance="node0", job="jeton"} 0x30`, `jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 1x30`}, 20 * m, nil},
+		{"due for rotation", "JetonTokensExpire", []string{`jeton_service_tokens_rotation_due{instance="node0", job="jeton"} 1x30`}, 20 * m, []string{`{job="jeton"}`}},
 		{"weeks are left", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 0x30`, `jeton_service_tokens_expiring{instance="node0", job="jeton", within="30d"} 2x30`}, 20 * m, nil},
 		{"they were renewed", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x20 0x9`}, 25 * m, nil},
 

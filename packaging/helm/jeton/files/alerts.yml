@@ -396,7 +396,8 @@ groups:
           runbook_url: docs/operate/runbooks.md#jetoncarotationwaits
 
       - alert: JetonTokensExpire
-        expr: max by (job) (jeton_service_tokens_expiring{within="7d"}) > 0
+        # Nodes of 0.7.0 and earlier have only the second metric.
+        expr: max by (job) (jeton_service_tokens_rotation_due or on (job) jeton_service_tokens_expiring{within="7d"}) > 0
         for: 15m
         labels:
           severity: warning
