@@ -31,6 +31,7 @@ import (
 	"jeton/internal/diskspace"
 	"jeton/internal/lending"
 	"jeton/internal/overload"
+	"jeton/internal/problem"
 	"jeton/internal/system/machine"
 	"jeton/internal/testing/testkit"
 	"jeton/node/internal/clientport"
@@ -270,6 +271,10 @@ func everythingMeasured(t *testing.T) measurable {
 	m.registry.MustRegister(newCallCollector(someCalls))
 	m.registry.Unregister(expiredCollector(nil))
 	m.registry.MustRegister(expiredCollector(func() []fsm.TokenKey { return []fsm.TokenKey{{Account: "shop/api", Name: "nightly"}} }))
+	m.registry.Unregister(slownessCollector(nil))
+	m.registry.MustRegister(slownessCollector(func() reading {
+		return reading{open: true, overview: peer.Overview{Slow: map[string]problem.Problem{"a": problem.CommitsStalled.At("node0", "", "")}}}
+	}))
 	n.adapter.holders.Store(&[]prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/api/host1", "192.0.2.1:50001", "192.0.2.2:50002")})
 	testkit.Eventually(t, "the leader's report, on which some metrics depend", func() bool { return n.admin.Resilience().Known })
 	families, err := m.registry.Gather()

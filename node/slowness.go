@@ -3,11 +3,10 @@ package node
 import (
 	"errors"
 	"os"
-	"syscall"
+
+	"jeton/internal/system/errno"
 
 	"github.com/prometheus/client_golang/prometheus"
-
-	"jeton/cluster"
 )
 
 // spareFiles is how many more files a node must be able to open. A node at its limit often has one or two for a moment.
@@ -17,7 +16,7 @@ const spareFiles = 4
 func spareDescriptors() error {
 	for range spareFiles {
 		file, err := os.Open(os.DevNull)
-		if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
+		if errors.Is(err, errno.EMFILE) || errors.Is(err, errno.ENFILE) {
 			return errors.Unwrap(err) // the path says nothing
 		}
 		if err == nil {
@@ -33,8 +32,8 @@ var (
 	stepDownsDesc  = prometheus.NewDesc("jeton_leader_step_downs_total", "Times this node gave up its leadership because of a slow disk, stalled commits or a lack of file descriptors.", nil, nil)
 )
 
-// slownessCollector returns nil until this node is part of a cluster.
-type slownessCollector func() *cluster.Cluster
+// slownessCollector collects the metrics about slow disks and members.
+type slownessCollector func() reading
 
 // Describe implements prometheus.Collector.
 func (slownessCollector) Describe(out chan<- *prometheus.Desc) {
@@ -44,16 +43,14 @@ func (slownessCollector) Describe(out chan<- *prometheus.Desc) {
 }
 
 // Collect implements prometheus.Collector.
-func (current slownessCollector) Collect(out chan<- prometheus.Metric) {
-	c := current()
-	if c == nil {
+func (read slownessCollector) Collect(out chan<- prometheus.Metric) {
+	r := read()
+	if !r.open {
 		return
 	}
-	stats := c.Stats()
-	out <- prometheus.MustNewConstMetric(diskWriteDesc, prometheus.GaugeValue, stats.DiskWrite.Seconds())
-	out <- prometheus.MustNewConstMetric(stepDownsDesc, prometheus.CounterValue, float64(stats.StepDowns))
-	overview, _ := c.Overview()
-	for _, p := range overview.Slow {
+	out <- prometheus.MustNewConstMetric(diskWriteDesc, prometheus.GaugeValue, r.stats.DiskWrite.Seconds())
+	out <- prometheus.MustNewConstMetric(stepDownsDesc, prometheus.CounterValue, float64(r.stats.StepDowns))
+	for _, p := range r.overview.Slow {
 		out <- prometheus.MustNewConstMetric(slowMemberDesc, prometheus.GaugeValue, 1, p.Node, p.Code)
 	}
 }

@@ -52,18 +52,18 @@ var diskSlow, nodeSlow = []string{"disk_slow"}, []string{"node_slow"}
 
 var rows = []row{
 	{name: "LeaderDisk1s", at: leader, fault: fsyncTakes(time.Second),
-		handover: required, recovers: true, codes: []string{"disk_slow", "disk_stalled"}},
+		handover: required, recovers: true, codes: diskSlow},
 	{name: "LeaderDisk200ms", at: leader, fault: fsyncTakes(200 * time.Millisecond),
 		handover: required, recovers: true, codes: diskSlow},
 	{name: "LeaderMTU", at: leader, fault: dropsJumboFrames, mtu: 9000,
-		handover: required, recovers: true, codes: []string{"commits_stalled"}},
+		handover: required, recovers: true, codes: []string{"large_messages_lost"}},
 	{name: "DescriptorsIdleClients", at: leader, fault: collectsIdleClients, leaderWithin: []string{"prlimit", "--nofile=80"},
 		atFollowers: true, handover: allowed, recovers: true},
 	{name: "DescriptorsLowered", at: leader, fault: losesDescriptors,
 		atFollowers: true, handover: allowed, recovers: true, codes: []string{"descriptors_low"}},
 
 	{name: "FollowerDisk500ms", at: follower, fault: fsyncTakes(500 * time.Millisecond), cure: fsyncTakes(0), codes: diskSlow},
-	{name: "FollowerFlaps", at: follower, fault: flaps, codes: []string{"node_slow", "node_unreachable", "leader_link"}},
+	{name: "FollowerFlaps", at: follower, fault: flaps, codes: nodeSlow},
 	{name: "FollowerLoss", at: follower, fault: loses(30), codes: nodeSlow},
 	{name: "LeaderLoss", at: leader, fault: loses(30), handover: allowed, codes: []string{"leader_slow"}, deposed: nodeSlow},
 	{name: "ReplacementOff", at: leader, fault: fsyncTakes(200 * time.Millisecond),

@@ -10,6 +10,8 @@ const (
 	ECONNREFUSED = syscall.ECONNREFUSED
 	ECONNRESET   = syscall.ECONNRESET
 	EHOSTUNREACH = syscall.EHOSTUNREACH
+	EMFILE       = syscall.EMFILE
+	ENFILE       = syscall.ENFILE
 	ENETUNREACH  = syscall.ENETUNREACH
 	ENOSPC       = syscall.ENOSPC
 	EPIPE        = syscall.EPIPE

@@ -104,7 +104,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"internal/diskspace", "internal/comparison", "internal/integrity", "internal/system/longlock", "admin/backup", "internal/clocks", "internal/system/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/fanout", "internal/text/shell"},
+		ours: []string{"internal/slowness", "internal/diskspace", "internal/comparison", "internal/integrity", "internal/system/longlock", "admin/backup", "internal/clocks", "internal/system/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/fanout", "internal/text/shell"},
 	},
 	{
 		pkg:     "security",
@@ -471,6 +471,10 @@ var rules = []rule{
 	},
 	{
 		pkg: "internal/problem",
+	},
+	{
+		pkg:      "internal/slowness",
+		noStdlib: []string{"os", "net"},
 	},
 	{
 		pkg: "internal/errcode",
