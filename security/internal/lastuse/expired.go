@@ -2,6 +2,7 @@ package lastuse
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -39,12 +40,10 @@ func (e *Expired) Note(t *fsm.ServiceToken, budget string, now time.Time) {
 		e.byBudget[strings.Clone(budget)] = map[fsm.TokenKey]attempt{}
 	}
 	tokens, key := e.byBudget[budget], fsm.TokenKey{Account: strings.Clone(t.Account), Name: strings.Clone(t.Name)}
-	if len(tokens) >= maxExpired {
-		maps.DeleteFunc(tokens, func(_ fsm.TokenKey, last attempt) bool { return now.Sub(last.at) >= StillSentFor })
+	if _, known := tokens[key]; !known && len(tokens) >= maxExpired { // the oldest entry must not hide a new one
+		delete(tokens, slices.MinFunc(slices.Collect(maps.Keys(tokens)), func(a, b fsm.TokenKey) int { return tokens[a].at.Compare(tokens[b].at) }))
 	}
-	if _, known := tokens[key]; known || len(tokens) < maxExpired {
-		tokens[key] = attempt{now, t.Expires}
-	}
+	tokens[key] = attempt{now, t.Expires}
 }
 
 // List returns the tokens that are still being sent. It forgets those that were renewed or deleted since.
