@@ -68,7 +68,7 @@ components:
               service: {type: string}
               mode: {type: string}
               allowed: {type: integer, format: int64}
-              refused: {type: integer, format: int64}
+              refused: {type: integer, format: int64, description: "With `challenge: basic`, this omits one call without a credential for each call with one."}
               last_seen: {$ref: UnixMillis}
         refusals:
           type: array

@@ -93,6 +93,13 @@ func (c *Counter) CountMany(service *fsm.Record, key fsm.CallKey, count int64, n
 	if key.Rule == "" { // the tally's key may have lost the reason
 		t.meter.add(key.Reason, count, at/minuteMillis)
 	}
+	if key.Claimed == "" {
+		return
+	}
+	if account := claimedCaller(c.state(), service.Name, key); account != "" {
+		k.CallKey = claimMarker(key.Reason, account)
+		c.add(k, 0, at)
+	}
 }
 
 func (c *Counter) shardOf(k kind) *shard {
@@ -275,6 +282,9 @@ func (c *Counter) collect(kinds []kind) (services []fsm.ServiceCalls) {
 			k.CallKey = withoutReason(k.CallKey)
 		}
 		if !room.admits(k) {
+			if t.count == 0 { // a claim marker
+				continue
+			}
 			k.CallKey = otherKey(k.CallKey)
 		}
 		if n := len(services); n == 0 || services[n-1].Service != k.service || services[n-1].Created != k.created {

@@ -19,6 +19,20 @@ const (
 	maxNamed = 10
 )
 
+// claimedCaller returns the account that a refused credential names, or "". A deleted token proves nothing, so its
+// claim counts only if the service knows that account as a caller.
+func claimedCaller(state *fsm.State, name string, k fsm.CallKey) string {
+	if k.Claimed == "" || len(state.CallsBy(name, path.Dir(k.Claimed))) == 0 {
+		return ""
+	}
+	return path.Dir(k.Claimed)
+}
+
+// claimMarker returns the key of a row that records when a known caller's name was last claimed. The account is
+// part of the reason, because the state drops an unknown caller's other fields once its table is full. The row
+// counts no calls, so no release lists it.
+func claimMarker(why, account string) fsm.CallKey { return fsm.CallKey{Reason: why + " " + account} }
+
 // refusals sums up a service's refusals by reason. It leaves out unauthenticated clients, and the calls that a rule
 // has admitted since. Rows count by the day, so the field Recent is only an upper bound until SetRate lowers it.
 func (r Report) refusals(name string, policies Policies) (all []reason.Refusal) {
@@ -29,12 +43,16 @@ func (r Report) refusals(name string, policies Policies) (all []reason.Refusal) 
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b *fsm.CallRow) int { return cmp.Compare(b.Last(), a.Last()) })
+	unnamed := map[string]int64{} // calls that may have lost their claim, by reason
 	for _, row := range rows {
 		_, k := row.Key()
-		caller := k.Account
-		// A deleted token proves nothing, so its claim counts only if the service knows that account as a caller.
-		if caller == "" && k.Claimed != "" && len(r.State.CallsBy(name, path.Dir(k.Claimed))) > 0 {
-			caller = path.Dir(k.Claimed)
+		var marked string
+		k.Reason, marked, _ = strings.Cut(k.Reason, " ")
+		caller := cmp.Or(k.Account, marked, claimedCaller(r.State, name, k))
+		var days [2]int64
+		row.AddTo(days[:], r.Now.UnixMilli())
+		if caller == "" && k.Fingerprint == "" {
+			unnamed[k.Reason] += sum(days[:])
 		}
 		needsRule := strings.Contains(k.Account, "/") && reason.RuleCanHelp(k.Reason) && k.Token != service.BoundToken
 		if caller == "" || needsRule && !policies(name).LacksRuleFor(service.Calls{Account: caller, Method: k.Method, Path: k.Path}) {
@@ -46,11 +64,14 @@ func (r Report) refusals(name string, policies Policies) (all []reason.Refusal) 
 			i, all = len(all), append(all, reason.Refusal{Service: name, Reason: why, Unproven: unproven, LastSeen: row.Last()})
 		}
 		if refusal := &all[i]; refusal.LastSeen-row.Last() < reason.RecentTime.Milliseconds() {
-			var days [2]int64
-			row.AddTo(days[:], r.Now.UnixMilli())
 			refusal.Recent += sum(days[:])
 			refusal.Accounts = withName(refusal.Accounts, caller)
 			refusal.Calls = withName(refusal.Calls, strings.TrimSpace(k.Method+" "+k.Path))
+		}
+	}
+	for i := range all {
+		if all[i].Unproven {
+			all[i].Recent += unnamed[all[i].Reason]
 		}
 	}
 	return all

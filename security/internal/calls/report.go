@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"bytes"
 	"iter"
 	"maps"
 	"slices"
@@ -119,18 +120,24 @@ func (r Report) Summary(visible func(name string) bool, policies Policies) servi
 		if !visible(record.Name) {
 			continue
 		}
-		var allowed, refused [week]int64
+		var allowed, refused, challenged [week]int64
 		var last int64
-		refusesAccounts := false
+		refusesAccounts, basic := false, sendsBasicChallenge(record, policies)
 		for row := range r.State.Callers(record.Name) {
 			days := refused[:]
 			if _, k := row.Key(); k.Rule != "" {
 				days = allowed[:]
+			} else if k.Reason == reason.NoCredential && basic {
+				days = challenged[:]
 			} else if !refusesAccounts && k.Account != "" && row.Last() >= daysBack(r.Now, week) {
 				refusesAccounts = policies(record.Name).LacksRuleFor(service.Calls{Account: k.Account, Method: k.Method, Path: k.Path, Token: k.Token, Reason: k.Reason})
 			}
 			row.AddTo(days, r.Now.UnixMilli())
 			last = max(last, row.Last())
+		}
+		// Admitted calls have no address, so any call with a credential counts as the response to one challenge.
+		for day := range week {
+			refused[day] += max(0, challenged[day]-allowed[day]-refused[day])
 		}
 		all.Services = append(all.Services, service.Traffic{
 			Service: record.Name, Mode: modeOf(record, policies), Allowed: sum(allowed[:]), Refused: sum(refused[:]), LastSeen: last,
@@ -141,4 +148,10 @@ func (r Report) Summary(visible func(name string) bool, policies Policies) servi
 		}
 	}
 	return all
+}
+
+// sendsBasicChallenge reports whether a service expects callers such as git, which send their credential only after
+// a 401. It searches the record first, because compiling every policy is slow.
+func sendsBasicChallenge(record *fsm.Record, policies Policies) bool {
+	return bytes.Contains(record.Fields.JSON, []byte(`"challenge"`)) && policies(record.Name).Challenge != "" && modeOf(record, policies) != service.Observe
 }

@@ -35,6 +35,8 @@ func serviceCallersCommand(g *group) *cobra.Command {
 			fmt.Fprintf(w, "\n%s\n", coverageText(all.Coverage))
 			if all.Mode == service.Observe {
 				fmt.Fprintln(w, "The service is only observed, so it is not protected: it also gets the calls that mode enforce would refuse.")
+			} else if s.value.Challenge != "" {
+				fmt.Fprintln(w, "Calls with no_credential are normal here: clients such as git send their token only after a 401.")
 			}
 			if servicelint.OpenPath(s.value) != "" {
 				fmt.Fprintln(w, "All paths are public, so the service is not protected, and its calls are not counted.")
