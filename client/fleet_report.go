@@ -33,6 +33,25 @@ const (
 	Failing     Problem = "failing"      // anything else
 )
 
+// A FailureCause says why requests get no response.
+type FailureCause string
+
+// The causes. Nodes treat any other value as CauseNoResponse.
+const (
+	CauseRefused      FailureCause = "refused"       // nothing listens at the address
+	CauseDNS          FailureCause = "dns"           // the host name does not resolve
+	CauseNoConnection FailureCause = "no_connection" // connecting times out, or fails in another way
+	CauseTLS          FailureCause = "tls"           // the handshake fails
+	CauseNoResponse   FailureCause = "no_response"   // anything else
+)
+
+// A ServiceFailure says that requests to a service keep getting no response.
+type ServiceFailure struct {
+	Cause FailureCause `json:"cause"`
+	// URL is the service's url to which they were sent. Leave it empty if the program has its own address for the service.
+	URL string `json:"url,omitempty"`
+}
+
 // about is what a guard or a proxy says about itself.
 type about struct {
 	Version  string   `json:"version"`
@@ -40,6 +59,9 @@ type about struct {
 	NoCAFile bool     `json:"no_ca_file,omitempty"`
 	Problem  Problem  `json:"problem,omitempty"`
 	Nodes    []string `json:"nodes"`
+
+	Listen   string                    `json:"listen,omitempty"`
+	Failures map[string]ServiceFailure `json:"failures,omitempty"`
 }
 
 func (c *Client) about(version string, problem Problem) *about {
@@ -61,7 +83,14 @@ func (g *Guard) about() *about {
 	if g.options.Problem != nil {
 		problem = g.options.Problem()
 	}
-	return g.lender.about(g.options.Version, problem)
+	a := g.lender.about(g.options.Version, problem)
+	a.Listen = g.options.Listen
+	if g.options.UpstreamFailure != nil {
+		if cause := g.options.UpstreamFailure(); cause != "" {
+			a.Failures = map[string]ServiceFailure{g.service: {Cause: cause}}
+		}
+	}
+	return a
 }
 
 func fingerprint(der []byte) string { return fmt.Sprintf("%x", sha256.Sum256(der)) }
@@ -110,6 +139,8 @@ type ProxyStatus struct {
 	// Services has each service that it calls, with what keeps it from doing so, or "".
 	Services map[string]Problem
 	Problem  Problem // concerns all of them
+	// Failures has those of the Services that it cannot reach.
+	Failures map[string]ServiceFailure
 }
 
 type proxyReport struct {
@@ -134,7 +165,9 @@ func (c *Client) ReportProxy(ctx context.Context, l Login, status func() ProxySt
 	instance, version, known := cryptorand.Text(), moduleVersion(), false
 	current := func() *proxyReport {
 		s := status()
-		return &proxyReport{Instance: instance, Name: cmp.Or(s.Name, host), About: c.about(cmp.Or(s.Version, version), s.Problem), Services: s.Services}
+		a := c.about(cmp.Or(s.Version, version), s.Problem)
+		a.Failures = s.Failures
+		return &proxyReport{Instance: instance, Name: cmp.Or(s.Name, host), About: a, Services: s.Services}
 	}
 	var described description[proxyReport]
 	for ok := true; ok; ok = sleep(ctx, reportPoll) {

@@ -25,6 +25,11 @@ type GuardOptions struct {
 	// Problem, if set, returns what `jeton status` should report about this Guard, or "". It is called for each
 	// renewal of the lease, so it must be quick.
 	Problem func() Problem
+	// UpstreamFailure, if set, returns why the handler cannot reach the service behind it, or "". It is called like Problem.
+	UpstreamFailure func() FailureCause
+	// Listen is the HOST:PORT at which the program listens. If proxies cannot reach the service, `jeton status`
+	// compares this address with the service's url.
+	Listen string
 	// Logger defaults to that of log/slog.
 	Logger *slog.Logger
 	// Clock measures leases. It must keep running while the machine sleeps, which Go's own clock does
@@ -59,7 +64,8 @@ type GuardOptions struct {
 type Guard struct {
 	checker  guard   // asks the nodes about requests, with a Client that prefers the lending node
 	lender   *Client // for sessions, with a connection that checks cannot take
-	path     string  // of the service in the API
+	service  string
+	path     string // of the service in the API
 	options  GuardOptions
 	clock    func() time.Duration // options.Clock, if there is one
 	instance string               // identifies the Guard across sessions
@@ -131,6 +137,7 @@ func (c *Client) Guard(service string, next http.Handler, options GuardOptions) 
 	}
 	own := &Client{nodes: c.nodes, transport: c.transport, token: c.token}
 	g := &Guard{
+		service: service,
 		lender:  &Client{nodes: c.nodes, transport: separate(c.transport), token: c.token},
 		checker: guard{client: own, next: next, log: options.Logger, url: &url.URL{Path: "/_jeton/auth", RawQuery: url.Values{"service": {service}}.Encode()}},
 		path:    "/_jeton/service/" + segment(namespace) + "/" + segment(name),

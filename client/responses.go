@@ -269,7 +269,9 @@ type Instance struct {
 	// Trusts is current or next, for the newest of the cluster's CAs that it trusts. It is previous if it
 	// trusts only a CA that was replaced, other if it needs none of them, and unknown if it does not say.
 	Trusts  string `json:"trusts,omitempty"`
-	Problem string `json:"problem,omitempty"` // not_admitted, not_renewing, no_certificate, no_auto_tls or failing
+	Problem string `json:"problem,omitempty"` // not_admitted, not_renewing, no_certificate, no_auto_tls, cannot_reach_service or failing
+	// Cause says why it cannot reach its service: refused, dns, no_connection, tls or no_response.
+	Cause string `json:"cause,omitempty"`
 	// NodeAddresses has the members' published addresses that it knows, separated by commas. It is empty if the
 	// process uses only other addresses, such as a load balancer's, or does not say.
 	NodeAddresses string `json:"node_addresses,omitempty"`

@@ -111,3 +111,12 @@ func (s *Service) askAboutFleet(ctx context.Context, r jetonfleet.Request) (resp
 	}
 	return responses, nodes.Missing()
 }
+
+// serviceURLFor implements fleet.Config.ServiceURL. It reveals no more than a login of the account does.
+func (s *Service) serviceURLFor(state *fsm.State, service, principal string) string {
+	who, enabled := s.directory.serviceAccount(state, principal, builtInAccount(principal), TokenRef{})
+	if p := s.directory.policies.named(state, service); enabled && p.mayAdmit(who) {
+		return p.URL
+	}
+	return ""
+}

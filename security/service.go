@@ -165,6 +165,7 @@ func New(c Config) (*Service, error) {
 	})
 	s.fleet = jetonfleet.New(jetonfleet.Config{
 		State: c.State.Current, BudgetOf: s.budgetOf, Ask: s.askAboutFleet, Ready: s.replica.Ready, Propose: s.proposer.outcomeOf, Now: c.Now,
+		ServiceURL: s.serviceURLFor,
 	})
 	s.keys = issuerkeys.NewKeyKeeper(c.State, s.proposer.outcomeOf, s.askForKeys, c.Now)
 	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, unknown, c.Now}

@@ -87,6 +87,7 @@ func (f *Facts) Failed(part Part, why string) {
 func (f *Facts) KeepGuardsOf(name string) {
 	f.Guards.Guards = slices.DeleteFunc(f.Guards.Guards, func(g service.Guard) bool { return g.Service != name })
 	f.Guards.Outages = slices.DeleteFunc(f.Guards.Outages, func(o service.Outage) bool { return o.Service != name })
+	f.Fleet.Unreached = slices.DeleteFunc(f.Fleet.Unreached, func(u fleet.Unreached) bool { return u.Service != name })
 }
 
 // Style has the functions with which a view formats commands and times. The times are Unix milliseconds.
@@ -124,6 +125,7 @@ func Assess(facts Facts, style Style) Report {
 	a.checkProvider()
 	a.checkFleet()
 	a.checkServices()
+	a.checkUnreached()
 	a.checkRefusals()
 	a.checkLeases()
 	a.checkOutages()

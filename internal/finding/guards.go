@@ -8,7 +8,7 @@ import (
 	"jeton/internal/problem"
 )
 
-const outageAtNode = "outage_at_node"
+const outageAtNode, guardStopped = "outage_at_node", "guard_stopped"
 
 func (a *assessment) checkFleet() {
 	for _, found := range a.Fleet.Findings {
@@ -33,6 +33,10 @@ func (a *assessment) checkFleet() {
 			a.ofNode["*"] = len(a.found)
 		}
 		a.add(f)
+	}
+	if a.Fleet.Truncated != nil {
+		a.add(Finding{Code: "fleet_truncated", Severity: Warning, Title: "findings about guards and proxies may be missing", Page: "fleet",
+			Cause: "namespaces with more guards and proxy ports than a node tracks: " + SomeOf(a.Fleet.Truncated), Remedy: "stop the proxies that are not needed, or give them fewer services"})
 	}
 }
 

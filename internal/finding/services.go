@@ -15,8 +15,8 @@ type State string
 
 // The states.
 const (
-	NoGuard  State = "no-guard" // its last guard has vanished
-	Degraded State = "degraded" // one of its guards, or its outage time, needs attention
+	NoGuard  State = "no-guard" // its last guard has vanished, or has stopped although it has tls: auto
+	Degraded State = "degraded" // one of its guards, its url or its outage time needs attention
 	Refusing State = "refusing" // it has just refused a known caller
 	Observed State = "observed"
 	Public   State = "public"
@@ -54,6 +54,7 @@ type Service struct {
 	Name     string `json:"name"`
 	Observed bool   `json:"observed,omitempty"`
 	Public   bool   `json:"public,omitempty"`
+	AutoTLS  bool   `json:"auto_tls,omitempty"`
 
 	// The console also lists these.
 	Description, Outage string `json:"-"`
@@ -62,7 +63,7 @@ type Service struct {
 
 // ServiceOf returns the facts in a service's settings.
 func ServiceOf(name string, settings service.Service) Service {
-	return Service{name, settings.Mode == service.Observe, servicelint.OpenPath(settings) != "", settings.Description, settings.Outage, len(settings.Allow)}
+	return Service{name, settings.Mode == service.Observe, servicelint.OpenPath(settings) != "", settings.TLS == service.AutoTLS, settings.Description, settings.Outage, len(settings.Allow)}
 }
 
 // activity is what the calls, the guards and the fleet say about one service.
@@ -115,6 +116,8 @@ func (a *assessment) baseVerdict(s Service) Verdict {
 	case a.Unread[OfServices] != "", seen.broken != "":
 	case seen.guarded:
 		return Verdict{State: Enforced}
+	case s.AutoTLS && seen.lastCall != 0 && a.Fleet.Complete: // no gateway can have replaced its guard
+		return Verdict{NoGuard, Warning}
 	case seen.lostHosts != nil, a.Fleet.Instances == nil:
 	case a.isRecent(seen.lastCall):
 		return Verdict{State: called}
@@ -159,6 +162,12 @@ func (a *assessment) checkServices() {
 	}
 	a.addGroup(unnamed, Finding{Code: "guards_failing", Severity: Critical, Title: "guards are lost or fail", Cause: "services with a guard that is lost or has a problem",
 		Remedy: "find those guards in 'jeton fleet list', and start them or read their logs"})
+	if all := names[NoGuard]; all != nil {
+		a.add(Finding{Code: guardStopped, Severity: Warning, state: NoGuard, Services: all, Page: "services",
+			Title:  subject(all, "has", "have") + " no guard",
+			Cause:  "services with tls: auto, whose callers accept only a guard, but that have no connected guard: " + SomeOf(all),
+			Remedy: "start 'jeton guard' with --tls auto, or delete a service that is no longer needed"})
+	}
 	a.reportUnprotected(names)
 }
 

@@ -146,6 +146,10 @@ func findingAbout(trouble string, group []Instance, missingNodes []string, now t
 		return Finding{Code: trouble, Title: first.Account + " cannot call " + first.Service,
 			Cause:  who + " cannot call " + first.Service + ", which does not exist, has no usable url, or has no rule for that account",
 			Advice: "its owner can check that with", Remedy: command("jeton service show", first.Service)}
+	case trouble == CannotReach:
+		return Finding{Code: trouble, Title: process + " cannot reach its service",
+			Cause:  "callers get 502 from " + who + ", which cannot reach its upstream: " + some(group, func(i Instance) string { return CausePhrase(i.Cause) }),
+			Advice: "start the service, or correct the upstream, which the guard's log names"}
 	case trouble == NoCertificate:
 		return Finding{Code: trouble, Title: process + " gets no certificate",
 			Cause: who + " cannot get a new certificate, and callers refuse a guard without a valid certificate", Advice: "its log says what to do"}

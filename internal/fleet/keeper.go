@@ -31,6 +31,8 @@ const (
 type Config struct {
 	State    func() *fsm.State
 	BudgetOf func(state *fsm.State, account string) string
+	// ServiceURL returns a service's url, or "" unless the service may admit the account.
+	ServiceURL func(state *fsm.State, service, account string) string
 	// Ask has every member call Keeper.Respond, and returns the names of those that did not respond.
 	Ask func(context.Context, Request) (responses []Response, missing []string)
 	// Ready fails while this node reaches no majority.
@@ -76,6 +78,11 @@ type Process struct {
 	Session             string        // the digest of a guard's latest session
 	Left                bool          // it has shut down gracefully, or is about to
 	Silence             time.Duration // since its last contact; only a Response has it
+
+	Failures map[string]Failure `json:",omitempty"` // by service
+	// Port and Loopback say where a guard listens.
+	Port     int  `json:",omitempty"`
+	Loopback bool `json:",omitempty"`
 
 	heard  time.Time
 	budget string
@@ -195,6 +202,7 @@ func (k *Keeper) Respond(r Request) (a Response) {
 			a.Processes, room = append(a.Processes, p), room-len(p.Ports)
 		}
 	}
+	a.Processes = append(a.Processes, k.foreignCallers(all, wanted)...)
 	for namespace := range truncated {
 		if wanted(namespace) {
 			a.Truncated = append(a.Truncated, namespace)

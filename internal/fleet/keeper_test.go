@@ -18,7 +18,10 @@ func alone() *Keeper {
 	k = New(Config{
 		State: fsm.New().Current, Now: time.Now,
 		BudgetOf: func(_ *fsm.State, account string) string { return namespaceOf(account) },
-		Ask:      func(_ context.Context, r Request) ([]Response, []string) { return []Response{k.Respond(r)}, nil },
+		ServiceURL: func(_ *fsm.State, service, account string) string {
+			return map[string]string{"bank/web": "https://" + service}[account]
+		},
+		Ask: func(_ context.Context, r Request) ([]Response, []string) { return []Response{k.Respond(r)}, nil },
 	})
 	return k
 }

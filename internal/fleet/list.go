@@ -53,6 +53,7 @@ func (k *Keeper) List(ctx context.Context, scope Scope, exposures func(state *fs
 		return cmp.Or(cmp.Compare(x.Account, y.Account), cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Service, y.Service), cmp.Compare(x.Host, y.Host), cmp.Compare(x.ID, y.ID))
 	})
 	b.Findings = findings(b.withHiddenProblems(), b.now)
+	b.addUnreached(scope, k.serviceURLs(b.state)) // after the findings, which treat every Problem as critical
 	for _, i := range b.Instances {
 		if i.State == Lost && i.OutageUntil != 0 {
 			b.Warned = append(b.Warned, cmp.Or(i.Service, outage.Others))
@@ -220,6 +221,9 @@ func (b *builder) addProcesses() {
 		for service, problem := range p.Ports {
 			i := b.instanceOf(p)
 			if i.Service = service; i.State == Connected {
+				if i.Cause = p.Failures[service].Cause; i.Cause != "" && i.Kind == Guard {
+					problem = cmp.Or(problem, CannotReach)
+				}
 				i.Problem, taken[place{i.Kind, i.Account, service, i.Host}] = cmp.Or(problem, p.Problem), true
 			}
 			b.Instances = append(b.Instances, i)

@@ -100,7 +100,7 @@ func clusterCAs(state *fsm.State) (current, next string) {
 }
 
 // describe returns a function that copies a description into a process. about may be nil.
-func (k *Keeper) describe(name string, about *lending.About) func(*Process) {
+func (k *Keeper) describe(name string, about *lending.About, ports map[string]string) func(*Process) {
 	host := Host(name)
 	if about == nil {
 		return func(p *Process) { p.Host = cmp.Or(host, p.Host) }
@@ -111,9 +111,11 @@ func (k *Keeper) describe(name string, about *lending.About) func(*Process) {
 		return slices.DeleteFunc(slices.Clone(cas), func(ca string) bool { return ca == "" || !slices.Contains(stated, ca) })
 	}
 	version, nodes := clean(about.Version, maxVersion), published(k.cfg.State(), about.Nodes)
+	failures := failuresOf(ports, about.Failures)
+	port, loopback := listenerOf(about.Listen)
 	return func(p *Process) {
 		p.Host, p.Version, p.Problem, p.Described, p.NoCAFile = host, version, problemOf(about.Problem), true, about.NoCAFile
-		p.NodeAddresses = nodes
+		p.NodeAddresses, p.Failures, p.Port, p.Loopback = nodes, failures, port, loopback
 		earlier := p.CAs
 		if p.CAs = trusted(current, next); len(p.CAs) == 0 {
 			p.CAs = trusted(earlier...) // the state has forgotten that CA, but a connection that it has verified can last
@@ -143,7 +145,7 @@ func (k *Keeper) NoteGuard(service, address string, r lending.Request, authentic
 	contact := Process{ID: GuardID(service, r.Instance, r.Session), Kind: Guard, Account: service, Address: address, Ports: map[string]string{service: problem}}
 	// A guard of an earlier release does not say that it is leaving. It also ends its session if it is refused.
 	left := r.Leaving || r.End && r.Instance == "" && authenticated
-	describe, changed := k.describe(r.Name, r.About), false
+	describe, changed := k.describe(r.Name, r.About, contact.Ports), false
 	k.note(contact, authenticated, func(p *Process) {
 		changed = left || p.Session == ""
 		if describe(p); r.Session != "" {
@@ -168,7 +170,7 @@ func (k *Keeper) NoteProxy(account, address string, r ProxyReport) {
 	for service, problem := range r.Services {
 		ports[service] = problemOf(problem)
 	}
-	describe := k.describe(r.Name, &r.About)
+	describe := k.describe(r.Name, &r.About, ports)
 	k.note(Process{ID: idOf(Proxy, account, r.Instance), Kind: Proxy, Account: strings.Clone(account), Address: address}, true, func(p *Process) {
 		describe(p)
 		p.Ports, p.Left = ports, r.Leaving

@@ -22,6 +22,25 @@ type List struct {
 	// Warned has the services, in order, about which revocations warn because of a lost guard in this list. It
 	// has * for a previous cluster or a removed node.
 	Warned []string `json:"warned_services,omitempty"`
+
+	// Package client lacks the following fields.
+
+	// Unreached is separate from Findings, because the commands of release 0.7.0 show those as critical.
+	Unreached []Unreached `json:"unreached,omitempty"`
+}
+
+// Unreached is a service that proxies claim they cannot reach.
+type Unreached struct {
+	Service  string   `json:"service"`
+	URL      string   `json:"url,omitempty"` // empty if the proxies have their own address for it
+	Accounts []string `json:"accounts"`      // up to ten
+	Causes   []string `json:"causes"`
+	// Managed is set if there is a URL, and the caller may see the service. The other fields need it.
+	Managed bool `json:"managed,omitempty"`
+	// Loopback is set if all guards listen on loopback, but the URL has a different host.
+	Loopback bool `json:"loopback,omitempty"`
+	// GuardPort is a guard's port. It is set with Loopback, or if no guard listens on the URL's port.
+	GuardPort int `json:"guard_port,omitempty"`
 }
 
 // Instance is a guard, or a proxy's port for one service. A removed node and a previous cluster are instances
@@ -40,7 +59,9 @@ type Instance struct {
 	// Trusts is current or next, for the newest of the cluster's CAs that it trusts. It is previous if it
 	// trusts only a CA that was replaced, other if it needs none of them, and unknown if it does not say.
 	Trusts  string `json:"trusts,omitempty"`
-	Problem string `json:"problem,omitempty"` // not_admitted, not_renewing, no_certificate, no_auto_tls or failing
+	Problem string `json:"problem,omitempty"` // not_admitted, not_renewing, no_certificate, no_auto_tls, cannot_reach_service or failing
+	// Cause says why it cannot reach its service: refused, dns, no_connection, tls or no_response.
+	Cause string `json:"cause,omitempty"`
 	// NodeAddresses has the members' published addresses that it knows, separated by commas. It is empty if the
 	// process uses only other addresses, such as a load balancer's, or does not say.
 	NodeAddresses string `json:"node_addresses,omitempty"`

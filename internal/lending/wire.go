@@ -60,6 +60,16 @@ type About struct {
 	Problem  string   `json:"problem"`
 	// Nodes has its addresses for the cluster, as HOST:PORT.
 	Nodes []string `json:"nodes"`
+	// Listen is the HOST:PORT at which a guard listens.
+	Listen string `json:"listen,omitempty"`
+	// Failures has the services that it cannot reach. A guard lists its own service if the upstream fails.
+	Failures map[string]Failure `json:"failures,omitempty"`
+}
+
+// Failure says why requests to a service get no response.
+type Failure struct {
+	Cause string `json:"cause"`
+	URL   string `json:"url,omitempty"` // the service's url, if the requests were sent there
 }
 
 // Response answers a Request.

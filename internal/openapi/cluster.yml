@@ -161,7 +161,7 @@ components:
       properties:
         status: {type: string, enum: [green, yellow, red]}
         problems: {type: array, items: {$ref: NodeProblem}, description: "Those of the nodes, their files, and the budgets."}
-        services: {type: array, items: {type: object, properties: {name: {type: string}, observed: {type: boolean}, public: {type: boolean}}}}
+        services: {type: array, items: {type: object, properties: {name: {type: string}, observed: {type: boolean}, public: {type: boolean}, auto_tls: {type: boolean}}}}
         calls: {$ref: CallSummary}
         guards: {$ref: Guards}
         fleet: {$ref: Fleet}

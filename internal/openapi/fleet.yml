@@ -62,6 +62,15 @@ components:
         nodes: {$ref: Strings, description: "Its addresses for the cluster, as `HOST:PORT`."}
         no_ca_file: {type: boolean, description: "It follows no CA file, and `cas` has only the CA that last verified a node."}
         problem: {type: string}
+        listen: {type: string, description: "Where a guard listens, as `HOST:PORT`."}
+        failures:
+          type: object
+          description: The services that it cannot reach. A guard lists its own service if the upstream fails.
+          additionalProperties:
+            type: object
+            properties:
+              cause: {type: string, description: "`refused`, `dns`, `no_connection` or `tls`. Any other cause counts as `no_response`."}
+              url: {type: string, description: "The service's `url`, if the requests were sent there."}
     Fleet:
       type: object
       required: [instances, complete, complete_since, findings]
@@ -88,6 +97,20 @@ components:
               remedy: {$ref: CommandLine, description: The command that completes the text.}
               dismisses: {type: boolean, description: The command completes the dismissal.}
               note: {type: boolean, description: It needs no attention.}
+        unreached:
+          type: array
+          description: The services that proxies claim they cannot reach. A team sees the claims of its proxies, and those about its services.
+          items:
+            type: object
+            required: [service, accounts, causes]
+            properties:
+              service: {type: string}
+              url: {type: string, description: Missing if the proxies have their own address for the service.}
+              accounts: {$ref: Strings, description: Up to ten accounts of those proxies.}
+              causes: {$ref: Strings, description: As an instance's `cause`.}
+              managed: {type: boolean, description: "There is a `url`, and the caller may see the service."}
+              loopback: {type: boolean, description: "All guards listen on loopback, but `url` has a different host."}
+              guard_port: {type: integer, description: "A guard's port. It is set with `loopback`, or if no guard listens on the port of `url`."}
         own_only: {type: boolean, description: The caller sees only the accounts that it manages.}
         warned_services: {$ref: Strings, description: "The services about which revocations warn because of a lost guard in this list, and `*` for a removed node or a previous cluster."}
     FleetInstance:
@@ -105,7 +128,8 @@ components:
         version: {type: string}
         last_contact: {$ref: UnixMillis, description: Missing if no node remembers it.}
         trusts: {type: string, enum: [previous, current, next, other, unknown], description: "The newest of the cluster's CAs that it trusts, or `other` if it needs none."}
-        problem: {type: string, enum: [not_admitted, not_renewing, no_certificate, no_auto_tls, failing]}
+        problem: {type: string, enum: [not_admitted, not_renewing, no_certificate, no_auto_tls, cannot_reach_service, failing]}
+        cause: {type: string, enum: [refused, dns, no_connection, tls, no_response], description: Why it cannot reach its service.}
         node_addresses: {type: string, description: "The members' published addresses that it knows, separated by commas."}
         last_guard: {type: boolean, description: The guard's service has no other.}
         earlier_session: {type: boolean, description: "This is a session that a guard has replaced but not released. The guard has a different `id`."}

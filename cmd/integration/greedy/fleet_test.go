@@ -14,10 +14,11 @@ import (
 func (p *player) largestReport(ports int) request {
 	report := fleet.ProxyReport{
 		Instance: unique(), Name: padded(1000), Services: map[string]string{},
-		About: lending.About{Version: padded(1000), CAs: numbered(padded(64), 100), Problem: padded(1000)},
+		About: lending.About{Version: padded(1000), CAs: numbered(padded(64), 100), Problem: padded(1000), Listen: padded(1000), Failures: map[string]lending.Failure{}},
 	}
 	for range ports {
-		report.Services[padded(100)+"/"+padded(100)] = fleet.NotAdmitted
+		service := padded(100) + "/" + padded(100)
+		report.Services[service], report.About.Failures[service] = fleet.NotAdmitted, lending.Failure{Cause: padded(100)}
 	}
 	return request{body: encode(report)}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"sync/atomic"
 	"time"
 
@@ -26,6 +27,7 @@ type proxy struct {
 	upstream  atomic.Pointer[upstream] // nil until it is known
 	transport *forward.Transport
 	forward   *forward.Handler
+	reach     forward.Reachability
 	log       *slog.Logger
 	responded atomic.Pointer[upstream] // the last upstream that has responded, and so has the right scheme
 	logged    atomic.Int64             // the Unix second of the last log line
@@ -46,7 +48,16 @@ func newProxy(ctx context.Context, on machine.Machine, o options, given *upstrea
 	}
 	p.transport = forward.NewTransport(on, forward.TransportOptions{Own: o.listen, Socket: socket, IdleTimeout: upstreamIdleTimeout, Window: upstreamWindow, CAs: cas, ServerName: o.upstreamName})
 	p.forward = forward.NewHandler(forward.Options{Transport: p, Fail: p.fail, Log: log})
+	go p.reach.Probe(ctx, p.transport, p.target)
 	return p, nil
+}
+
+// target returns nil until the upstream is known.
+func (p *proxy) target() *url.URL {
+	if u := p.upstream.Load(); u != nil {
+		return &url.URL{Scheme: u.scheme, Host: u.host}
+	}
+	return nil
 }
 
 // ServeHTTP implements http.Handler.
@@ -69,6 +80,7 @@ func (p *proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	r.URL.Scheme, r.URL.Host = upstream.scheme, upstream.host
 	x.origin.replaceHeaders(r.Header)
 	response, err := p.transport.RoundTrip(r)
+	p.reach.Observe(err)
 	if err != nil {
 		return nil, err
 	}
@@ -92,10 +104,12 @@ func (p *proxy) adviseTLS() {
 }
 
 func (p *proxy) fail(w http.ResponseWriter, r *http.Request, err error) {
-	switch {
-	case errors.Is(err, forward.ErrMalformedBody):
+	if errors.Is(err, forward.ErrMalformedBody) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
+	}
+	p.reach.Fail(p.target(), err)
+	switch {
 	case errors.Is(err, forward.ErrOwnAddress): // a service's record may name it for the sake of a proxy in front
 		err = errors.New("the upstream is the guard's own address: give that of the service with --upstream")
 	default:

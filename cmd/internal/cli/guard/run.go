@@ -118,7 +118,8 @@ func (g *process) connect(ctx context.Context, p *cli.Program) error {
 	host, _ := os.Hostname()
 	_, port, _ := net.SplitHostPort(string(g.listen))
 	options := client.GuardOptions{Name: host + ":" + port, Version: p.Version, Problem: keeper.FleetProblem, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes}), Clock: p.Machine.Clock}
-	options.AutoTLS = g.tls != ""
+	options.AutoTLS, options.Listen = g.tls != "", string(g.listen)
+	options.UpstreamFailure = func() client.FailureCause { return g.proxy.reach.Cause(g.proxy.target()) }
 	if g.accessLog != "" {
 		options.AccessLog = func(r *http.Request, d client.Decision) { exchangeOf(r).decision = &d }
 	}

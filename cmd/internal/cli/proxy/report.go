@@ -23,6 +23,9 @@ func (x *process) report(ctx context.Context, version string, keeper *renewal.Ke
 	host, _ := os.Hostname()
 	_, port, _ := net.SplitHostPort(string(x.routes[0].address))
 	name := host + ":" + cmp.Or(x.routes[0].socket, port) // tells the proxies of one machine apart
+	for _, r := range x.routes {
+		go r.reach.Probe(ctx, r.transport, r.currentTarget)
+	}
 	go func() {
 		defer close(done)
 		if x.command != nil && !cli.Pause(ctx, jobDelay) {
@@ -33,10 +36,26 @@ func (x *process) report(ctx context.Context, version string, keeper *renewal.Ke
 			for _, r := range x.routes {
 				status.Services[r.service] = problemOf(r.state().unready)
 			}
+			status.Failures = x.failures()
 			return status
 		})
 	}()
 	return func() { cancel(); <-done }
+}
+
+// failures returns the services that some port cannot reach.
+func (x *process) failures() map[string]client.ServiceFailure {
+	all := map[string]client.ServiceFailure{}
+	for _, r := range x.routes {
+		target := r.currentTarget()
+		if f := (client.ServiceFailure{Cause: r.reach.Cause(target)}); f.Cause != "" {
+			if r.to == nil {
+				f.URL = target.String()
+			}
+			all[r.service] = f
+		}
+	}
+	return all
 }
 
 func problemOf(unready error) client.Problem {

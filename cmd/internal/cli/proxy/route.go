@@ -46,6 +46,8 @@ type route struct {
 	forward  *forward.Handler
 	logged   logthrottle.Each
 
+	transport   *forward.Transport
+	reach       forward.Reachability
 	failure     atomic.Pointer[error]         // see portState
 	lastSession atomic.Pointer[client.Secret] // with --as-me, the stored one that the last request has found
 	requests    [len(results)]atomic.Uint64
@@ -75,8 +77,8 @@ func (x *process) newRoute(p port) (*route, error) {
 	if x.me != nil {
 		r.lastSession.Store(new(x.me.program.StoredToken(x.jeton)))
 	}
-	transport := forward.NewTransport(x.machine, forward.TransportOptions{Own: r.address, IdleTimeout: idleTimeout, Window: forward.WideWindow, CAs: x.cas})
-	r.session = x.newSession(p, transport)
+	r.transport = forward.NewTransport(x.machine, forward.TransportOptions{Own: r.address, IdleTimeout: idleTimeout, Window: forward.WideWindow, CAs: x.cas})
+	r.session = x.newSession(p, r.transport)
 	r.forward = forward.NewHandler(forward.Options{Transport: r, Fail: r.fail, Log: x.log})
 	r.server = forward.NewServer(r, x.log)
 	r.server.ConnContext = func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }
@@ -181,6 +183,9 @@ func keepSmallBody(req *http.Request) error {
 // target returns where requests go.
 func (r *route) target(serviceURL *url.URL) *url.URL { return cmp.Or(r.to, serviceURL) }
 
+// currentTarget returns nil until the target is known.
+func (r *route) currentTarget() *url.URL { return r.target(r.session.State().ServiceURL) }
+
 // send sends a copy of the request with one token.
 func (r *route) send(req *http.Request, token *client.AccessToken, serviceURL *url.URL, transport http.RoundTripper) (*http.Response, error) {
 	out, target := *req, r.target(serviceURL)
@@ -202,6 +207,7 @@ func (r *route) send(req *http.Request, token *client.AccessToken, serviceURL *u
 		return nil
 	}}
 	response, err := transport.RoundTrip(out.WithContext(httptrace.WithClientTrace(req.Context(), hints)))
+	r.reach.Observe(err)
 	if err != nil {
 		return nil, fmt.Errorf("no response from %s at %s: %w", r.service, target, err)
 	}
@@ -243,6 +249,9 @@ func (r *route) fail(w http.ResponseWriter, req *http.Request, err error) {
 		cause = "login_failed"
 	case r.logged.Due(message, logthrottle.Others):
 		r.process.log.Error("responding with 502", "error", message)
+	}
+	if cause == "service_unreachable" && !errors.Is(err, client.ErrNeedsHTTPS) {
+		r.reach.Fail(r.currentTarget(), err)
 	}
 	r.respond(w, req, status, cause, message)
 }
