@@ -169,6 +169,20 @@ groups:
             Its callers get 502 or 503. Read the proxy's log.
           runbook_url: docs/operate/runbooks.md#jetonproxyportnotready
 
+      # The gauge keeps its value until the next request, so an idle port must not alert.
+      - alert: JetonProxyPortFailing
+        expr: >-
+          jeton_proxy_port_failing == 1
+          and sum without (result) (increase(jeton_proxy_requests_total[5m])) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Calls of the proxy {{ $labels.instance }} do not reach {{ $labels.service }}"
+          description: >-
+            Its callers get 502 or 503. Find the cause with "jeton status".
+          runbook_url: docs/operate/runbooks.md#jetonproxyportfailing
+
       - alert: JetonGuardNotReady
         expr: jeton_guard_ready == 0
         for: 2m

@@ -76,6 +76,8 @@ func stories() []story {
 		{"its pod is replaced", "JetonServiceWithoutGuard", []string{`jeton_service_without_guard{instance="node0", job="jeton", service="shop/orders"} _ 1 stale`}, 5 * m, nil},
 
 		{"a service no longer admits a proxy", "JetonProxyPortNotReady", []string{`jeton_proxy_port_ready{instance="web-1", job="proxies", service="shop/orders"} 1x2 0x9`}, 6 * m, []string{`{instance="web-1", job="proxies", service="shop/orders"}`}},
+		{"a proxy's calls get 502", "JetonProxyPortFailing", []string{`jeton_proxy_port_failing{instance="web-1", service="shop/orders"} 0 1x20`, `jeton_proxy_requests_total{instance="web-1", service="shop/orders", result="service_unreachable"} 0+1x21`}, 8 * m, []string{`{instance="web-1", service="shop/orders"}`}},
+		{"one call failed, and none followed", "JetonProxyPortFailing", []string{`jeton_proxy_port_failing{instance="web-1", service="shop/orders"} 0 1x20`, `jeton_proxy_requests_total{instance="web-1", service="shop/orders", result="service_unreachable"} 0 1x20`}, 8 * m, nil},
 		{"a proxy starts", "JetonProxyPortNotReady", []string{`jeton_proxy_port_ready{instance="web-1", job="proxies", service="shop/orders"} 0 1x9`}, 3 * m, nil},
 
 		{"a guard reaches no node", "JetonGuardNotReady", []string{`jeton_guard_ready{instance="web-1", job="guards"} 1x2 0x9`, `jeton_guard_ready{instance="web-2", job="guards"} 1x12`}, 6 * m, []string{`{instance="web-1", job="guards"}`}},
