@@ -115,6 +115,9 @@ func (b *barriers) awaitMember(ctx context.Context, id string, index uint64, unt
 			cancel()
 			return confirmed
 		}
+		if err == nil {
+			wait = retryMin // the member responds, and waits by itself
+		}
 		sleep(asking, wait)
 		cancel()
 	}

@@ -84,7 +84,11 @@ func (s *stepDown) checkMachine() {
 	}
 	successors := c.pollVoters(c.ctx)
 	maps.DeleteFunc(successors, func(_ string, v Status) bool { return v.Fault.Exists() || !starved && !disk.FarSlowerThan(v.Disk) })
-	s.try(term, reason, successors, c.best(successors))
+	next := c.best(successors)
+	if disk.Best > c.timing.Heartbeat {
+		next = "" // a transfer waits for the writes in progress, and so would take longer than an election
+	}
+	s.try(term, reason, successors, next)
 	sleep(c.ctx, c.timing.Heartbeat/2)
 }
 

@@ -277,3 +277,22 @@ func TestALossyLinkIsNamedAndMovesNoLeader(t *testing.T) {
 		tm.wantStepDowns(0)
 	})
 }
+
+func TestARevocationWaitsForAtMostTwoWritesOfASlowFollower(t *testing.T) {
+	halfBroken(t, func(tm *team, leader *member) {
+		const write = 400 * time.Millisecond
+		tm.follower().slowDisk(write)
+		leader.commitFor(promised)
+		var revoking sync.WaitGroup
+		for i := range 100 {
+			revoking.Go(func() {
+				began := time.Now()
+				if leader.revokeSoon(command{ID: fmt.Sprint(i)}); time.Since(began) >= time.Second {
+					tm.t.Errorf("revocation %d took %v", i, time.Since(began))
+				}
+			})
+			time.Sleep(130 * time.Millisecond)
+		}
+		revoking.Wait()
+	})
+}

@@ -62,6 +62,7 @@ func (a *assessment) checkLeases() {
 		switch name := fmt.Sprintf("%q of %s at %s", g.Name, g.Service, g.Node); {
 		case a.activity[g.Service].hasLost(g):
 			lost.add(g.Service, name)
+		case a.excusesGuard(g):
 		case g.SuspendedUntil != 0:
 			suspended.add(g.Service, name)
 		case !g.HasLease:
@@ -71,10 +72,10 @@ func (a *assessment) checkLeases() {
 	a.addGroup(lost, Finding{Code: "guards_lost", Severity: Warning, Title: "guards are lost", Cause: "guards that have just lost contact", Remedy: "start or reconnect them"})
 	a.addGroup(suspended, Finding{Code: "leases_suspended", Severity: Warning, Title: "leases are suspended",
 		Cause:  "guards whose leases are suspended, because a guard of their service or namespace has delayed revocations",
-		Remedy: "the node's log names that guard: check whether it crashed, hangs or is partitioned"})
+		Remedy: "the node's log names that guard: check whether it crashed, hangs or is partitioned, or whether the node's link is bad"})
 	a.addGroup(without, Finding{Code: "no_lease", Severity: Warning, Title: "guards have no lease",
 		Cause:  "guards without a lease, which ask a node about every request",
-		Remedy: "check that they run, and read the reason in their logs"})
+		Remedy: "check that they run, and their link to that node; a node that is slow or cannot reach the leader has no lease to lend"})
 }
 
 // checkOutages leaves out the warnings for which a finding of the fleet names the instance.

@@ -27,7 +27,7 @@ const nodeMissing = "node_missing"
 func (a *assessment) checkProblems() {
 	lacking := map[string][]string{}
 	for _, p := range mergeHolds(a.Problems) {
-		if _, explained := a.ofNode[p.Node]; explained && p.Is(problem.FilesUncompared) {
+		if _, explained := a.ofNode[p.Node]; p.Is(problem.FilesUncompared) && p.Node != "" && (explained || a.whyMissing(p.Node) != nil) {
 			lacking[p.Node] = []string{"files"}
 			continue
 		}
@@ -48,6 +48,10 @@ func (a *assessment) checkProblems() {
 		gap := "this report is incomplete, because that node's " + parts + " are missing"
 		if i, explained := a.ofNode[node]; explained {
 			a.found[i].Effects = []Effect{{nodeMissing, gap}}
+			continue
+		}
+		if f := a.whyMissing(node); f != nil {
+			f.Effects = append(f.Effects, Effect{nodeMissing, "this report is incomplete, because the " + parts + " of " + node + " are missing"})
 			continue
 		}
 		a.ofNode[node] = len(a.found)
