@@ -14,10 +14,12 @@ import (
 )
 
 const (
-	warmUp   = 3 * time.Second  // of traffic before the fault
-	promise  = 15 * time.Second // how soon the cluster must react
-	faultEnd = 30 * time.Second
-	patience = 25 * time.Second // for one operation
+	warmUp    = 3 * time.Second  // of traffic before the fault
+	promise   = 15 * time.Second // how soon the cluster must react
+	faultEnd  = 30 * time.Second
+	patience  = 25 * time.Second // for one operation
+	lease     = 6 * time.Second  // auth.lease, with its margin
+	stoppedAt = faultEnd + lease // the judged operations have ended
 	// A finding clears after 30 clean seconds. These bounds allow for the intervals of measurements, and for a backlog.
 	clearsAfter  = faultEnd + 20*time.Second
 	clearsBefore = faultEnd + 40*time.Second
@@ -42,17 +44,20 @@ type row struct {
 	fault, cure fault
 
 	handover handover
-	recovers bool     // changes take under a second again, and no check fails
-	codes    []string // each sample must have one of these at the faulty node
-	deposed  []string // these count too, once a different node has been elected
-	control  bool     // no finding may name a node
+	recovers bool // changes take under a second again, and no check fails
+	// stopped is for a disk whose writes take over a second. Revocations, and the changes that clients send to that node,
+	// wait for those writes even after a handover. So the row follows the finding's advice, and stops the node.
+	stopped bool
+	codes   []string // each sample must have one of these at the faulty node
+	deposed []string // these count too, once a different node has been elected
+	control bool     // no finding may name a node
 }
 
 var diskSlow, nodeSlow = []string{"disk_slow"}, []string{"node_slow"}
 
 var rows = []row{
 	{name: "LeaderDisk1s", at: leader, fault: fsyncTakes(time.Second),
-		handover: required, recovers: true, codes: diskSlow},
+		handover: required, recovers: true, stopped: true, codes: diskSlow},
 	{name: "LeaderDisk200ms", at: leader, fault: fsyncTakes(200 * time.Millisecond),
 		handover: required, recovers: true, codes: diskSlow},
 	{name: "LeaderMTU", at: leader, fault: dropsJumboFrames, mtu: 9000,
@@ -101,6 +106,11 @@ func (r row) play(t *testing.T) {
 	if r.cure != nil {
 		r.cure(tr, tr.nodes[r.at])
 		time.Sleep(clearsBefore - faultEnd + 3*time.Second)
+	}
+	if r.stopped {
+		time.Sleep(stoppedAt - faultEnd)
+		tr.nodes[r.at].Kill()
+		time.Sleep(2 * lease)
 	}
 	tr.stop()
 	r.judge(tr)

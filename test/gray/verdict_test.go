@@ -48,6 +48,12 @@ func (r row) judge(tr *traffic) {
 	}
 	if r.recovers {
 		slow := func(o operation) bool { return o.failed() || o.took >= time.Second }
+		if r.stopped {
+			elsewhere := func(o operation) bool { return !strings.HasPrefix(o.via, faulty.Name) }
+			wantNone(t, "revocations fail or outlast a lease", filter(revocations, elsewhere), func(o operation) bool { return o.failed() || o.took > lease })
+			creates, revocations = filter(creates, elsewhere), filter(tr.revocations, func(o operation) bool { return o.began > stoppedAt+lease })
+			t.Logf("figures of %s once the node is stopped: revocation %s", r.name, summary(revocations))
+		}
 		wantNone(t, "creates fail or take a second", creates, slow)
 		wantNone(t, "revocations fail or take a second", revocations, slow)
 	}
@@ -56,7 +62,7 @@ func (r row) judge(tr *traffic) {
 	}
 	r.judgeSamples(t, tr.samples, faulty)
 	for _, n := range tr.nodes {
-		if n.HasEnded() {
+		if n.HasEnded() && (!r.stopped || n != faulty) {
 			t.Errorf("%s has exited", n.Name)
 		} else if t.Failed() {
 			n.showWarnings(tr.faultAt)
