@@ -172,7 +172,11 @@ func (b *barriers) holds(ctx context.Context, leader string, body []byte) (any, 
 	b.c.commits.learn(leader, q)
 	// Under steady writes, a member that lags holds what the revocations need long before
 	// it holds everything. So it soon answers with what it has.
-	waiting, cancel := context.WithTimeout(ctx, holdsLimit)
+	limit := holdsLimit
+	if b.c.disk.speed().Slow() {
+		limit /= 8 // this member always lags, and each revocation would wait for two more requests
+	}
+	waiting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	_ = b.c.cfg.Machine.Wait(waiting, q.Index)
 	index, epoch := b.c.cfg.Machine.Position() // first, so that dropIfRetired sees a retirement up to it

@@ -280,7 +280,7 @@ func TestALossyLinkIsNamedAndMovesNoLeader(t *testing.T) {
 
 func TestARevocationWaitsForAtMostTwoWritesOfASlowFollower(t *testing.T) {
 	halfBroken(t, func(tm *team, leader *member) {
-		const write = 400 * time.Millisecond
+		const write = 410 * time.Millisecond
 		tm.follower().slowDisk(write)
 		leader.commitFor(promised)
 		var revoking sync.WaitGroup
@@ -291,7 +291,7 @@ func TestARevocationWaitsForAtMostTwoWritesOfASlowFollower(t *testing.T) {
 					tm.t.Errorf("revocation %d took %v", i, time.Since(began))
 				}
 			})
-			time.Sleep(130 * time.Millisecond)
+			time.Sleep(137 * time.Millisecond)
 		}
 		revoking.Wait()
 	})
