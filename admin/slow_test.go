@@ -34,3 +34,12 @@ func TestANodeWithABadLinkBlamesNoHealthyMember(t *testing.T) {
 		}
 	}
 }
+
+func TestTheClusterIsNotGreenWhileItsLeaderCommitsNothing(t *testing.T) {
+	n := newWorld(t).node()
+	stalled := problem.CommitsStalled.At("node0", "no entry arrives", "")
+	n.Peers.LeaderReport = &peer.Overview{Slow: map[string]problem.Problem{n.Peers.Self().ID: stalled}}
+	if h, err := n.Health(t.Context(), n.operator); err != nil || h.Status != "yellow" || h.Reason != stalled.Cause {
+		t.Errorf("%+v, %v", h, err)
+	}
+}

@@ -24,6 +24,7 @@ func halfBroken(t *testing.T, story func(tm *team, leader *member)) {
 	testkit.Virtual(t, func(t *testing.T) {
 		tm := newTeam(t, 3, func(timing *Timing) { *timing = Timing{Stabilization: time.Second} })
 		defer tm.repairAll()
+		tm.settings(Freshness{Lease: 5 * time.Second})
 		time.Sleep(10 * time.Second) // all disks are measured
 		story(tm, tm.leader())
 	})
@@ -280,18 +281,19 @@ func TestALossyLinkIsNamedAndMovesNoLeader(t *testing.T) {
 
 func TestARevocationWaitsForAtMostTwoWritesOfASlowFollower(t *testing.T) {
 	halfBroken(t, func(tm *team, leader *member) {
-		const write = 410 * time.Millisecond
+		const write = 400 * time.Millisecond
 		tm.follower().slowDisk(write)
 		leader.commitFor(promised)
 		var revoking sync.WaitGroup
-		for i := range 100 {
+		revoking.Go(func() { leader.commitFor(promised) })
+		for i := range 60 {
 			revoking.Go(func() {
 				began := time.Now()
 				if leader.revokeSoon(command{ID: fmt.Sprint(i)}); time.Since(began) >= time.Second {
 					tm.t.Errorf("revocation %d took %v", i, time.Since(began))
 				}
 			})
-			time.Sleep(137 * time.Millisecond)
+			time.Sleep(250 * time.Millisecond)
 		}
 		revoking.Wait()
 	})

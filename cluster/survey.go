@@ -206,7 +206,7 @@ func (s *survey) whyUnhealthy(id string) problem.Problem {
 	unwell, checkLink := name+" is unwell: ", "check the network and the firewalls between "+name+" and "+leader
 	r, answered := s.latest(id)
 	switch unanswered, _ := s.unanswered(id); {
-	case s.watch() < peer.SilentAfter && r.DiskStalled == 0:
+	case s.watch() < peer.SilentAfter && r.DiskStalled == 0 && s.canCall(r):
 		return problem.HealthUnknown.New("the new leader has not finished its first poll of the members", "")
 	case !answered || unanswered > peer.SilentAfter:
 		return problem.LeaderLink.At(name, unwell+"it does not respond to the leader", checkLink)
