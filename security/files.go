@@ -53,6 +53,12 @@ func (d *directory) fileDigests(_ context.Context, key []byte) ([]byte, error) {
 	if d.fileRoles.Unreadable() {
 		digests.Unreadable = append(digests.Unreadable, filecompare.Roles)
 	}
+	digests.Invalid = map[string]string{
+		filecompare.Tokens:    d.files.Invalid().Describe(filecompare.Tokens),
+		filecompare.Users:     d.fileUsers.Invalid(filecompare.Users).Describe(filecompare.Users),
+		filecompare.UserRoles: d.fileUsers.Invalid(filecompare.UserRoles).Describe(filecompare.UserRoles),
+		filecompare.Roles:     d.fileRoles.Invalid().Describe(filecompare.Roles),
+	}
 	tokens, users, roles := d.files.Current(), d.fileUsers.Current(), d.fileRoles.Current()
 	for _, name := range tokens.All() {
 		hash, _ := tokens.Lookup(path.Dir(name), path.Base(name))

@@ -37,6 +37,8 @@ const (
 type Digests struct {
 	Files      map[string]map[string][]byte `json:"files"` // by file and entry
 	Unreadable []string                     `json:"unreadable,omitempty"`
+	// Invalid describes the invalid lines of each file, or has "". Nodes of 0.7.0 do not send it.
+	Invalid map[string]string `json:"invalid,omitempty"`
 }
 
 // Add adds an entry. The digest covers its name, so that equal contents under two names look unrelated.
@@ -57,7 +59,10 @@ type Result struct {
 	differing, partial  []FileEntry
 	skipped, unreadable []problem.Problem // about nodes, and about files
 	withoutTokens       []string          // the nodes whose tokens were not compared
+	invalid             []invalidFile
 }
+
+type invalidFile struct{ node, file, description string }
 
 // Comparer runs one comparison at a time, and caches the last one. The zero value is ready.
 type Comparer struct {
@@ -100,6 +105,9 @@ func compare(answers fanout.Responses[Digests]) (r Result) {
 				r.unreadable = append(r.unreadable, problem.FileUnreadable.At(node, incomplete+node+" cannot read "+file, "its log says why"))
 			} else {
 				byFile[file] = append(byFile[file], nodeFile{node, d.Files[file]})
+			}
+			if description := d.Invalid[file]; description != "" {
+				r.invalid = append(r.invalid, invalidFile{node, file, description})
 			}
 		}
 	}
@@ -185,9 +193,20 @@ func (r Result) Report(account string, maySee func(file string) bool) FileCompar
 	var warnings, notes []problem.Problem
 	c.Differing, warnings = describe(r.differing, differs, problem.FilesDiffer.New("file entries that differ between nodes", "with read_security, `jeton status -o json` lists up to 100"))
 	c.Partial, notes = describe(r.partial, onlyOn, problem.FilesPartial.New("file entries that are on some nodes only", ""))
-	warnings, notes = append(warnings, r.unreadable...), append(notes, r.skipped...)
+	warnings, notes = slices.Concat(r.invalidFiles(account), warnings, r.unreadable), append(notes, r.skipped...)
 	c.Warnings, c.Notes, c.Problems = problem.Sentences(warnings), problem.Sentences(notes), slices.Concat(warnings, notes)
 	return c
+}
+
+// invalidFiles needs no further privilege, because it names no entry. An invalid line of Tokens may belong to any account.
+func (r Result) invalidFiles(account string) (problems []problem.Problem) {
+	for _, f := range r.invalid {
+		if account == "" || f.file == Tokens {
+			problems = append(problems, problem.FileInvalid.At(f.node, "at "+f.node+", "+f.description,
+				"correct the file, because invalid entries do not work; the node's log has the details"))
+		}
+	}
+	return problems
 }
 
 func differs(e FileEntry) problem.Problem {

@@ -57,6 +57,17 @@ func (e Error) Error() string {
 // Unwrap returns the reason.
 func (e Error) Unwrap() error { return e.Err }
 
+// publicReason returns a reason that quotes nothing. Only the errors inside a role can quote the file.
+func (e Error) publicReason() error {
+	switch {
+	case e.Role == "", errors.Is(e, errNoObject):
+		return e.Err
+	case errors.Is(e, ErrReserved):
+		return errors.New("defines a reserved role, which the file cannot change")
+	}
+	return errors.New("has an error in a role, such as an unknown field or privilege")
+}
+
 // Parse parses a file. It reports and skips roles with errors. If two roles have the same
 // name, it uses the later one and reports it too. It returns the first 100 errors, and no
 // roles for a file larger than 1 MiB.
@@ -73,7 +84,7 @@ func Parse(data []byte) (*Roles, []Error) {
 	lines := map[string]int{}
 	for s := range split(text) {
 		name, descriptor, err := s.parse()
-		if earlier := lines[name]; descriptor != nil && earlier > 0 && len(wrong) < maxErrors {
+		if earlier := lines[name]; descriptor != nil && earlier > 0 && len(wrong) < maxErrors/2 { // duplicates must not hide an invalid role
 			wrong = append(wrong, Error{s.line, name, fmt.Errorf("%w after line %d; the later definition is used", ErrDuplicate, earlier)})
 		}
 		if descriptor != nil {

@@ -10,6 +10,7 @@
 package rolefile
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -68,12 +69,16 @@ func Open(path string, log *slog.Logger) *Store { return OpenOn(machine.Machine{
 
 // OpenOn is Open on a given machine.
 func OpenOn(on machine.Machine, path string, log *slog.Logger) *Store {
-	parse := func(data []byte) *Roles {
+	parse := func(data []byte) (*Roles, localfile.InvalidLines) {
+		var invalid localfile.InvalidLines
 		roles, wrong := Parse(data)
 		for _, e := range wrong {
 			log.Warn("an error in the role file", "path", path, "line", e.Line, "role", e.Role, "reason", e.Err.Error())
+			if !errors.Is(e, ErrDuplicate) {
+				invalid.Add(e.Line, e.publicReason())
+			}
 		}
-		return roles
+		return roles, invalid
 	}
 	loaded := func(r *Roles) { log.Info("loaded the roles of the file", "path", path, "roles", r.Len()) }
 	return &Store{localfile.FollowParsed(on, path, log, parse, (*Roles).equal, loaded)}

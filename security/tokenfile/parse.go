@@ -48,7 +48,7 @@ func Parse(data []byte) (*Tokens, []LineError) {
 		if line.Err != nil {
 			err = line.Err
 		}
-		if first, ok := lines[key]; ok {
+		if first, ok := lines[key]; ok && len(wrong) < maxLineErrors/2 { // duplicates must not hide an invalid line
 			err = fmt.Errorf("%w of line %d; the later line is used", ErrDuplicate, first)
 		}
 		if err != nil && len(wrong) < maxLineErrors {

@@ -10,6 +10,7 @@
 package tokenfile
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -72,12 +73,16 @@ func Open(path string, log *slog.Logger) *Store { return OpenOn(machine.Machine{
 
 // OpenOn is Open on a given machine.
 func OpenOn(on machine.Machine, path string, log *slog.Logger) *Store {
-	parse := func(data []byte) *Tokens {
+	parse := func(data []byte) (*Tokens, localfile.InvalidLines) {
+		var invalid localfile.InvalidLines
 		tokens, wrong := Parse(data)
 		for _, e := range wrong {
 			log.Warn("an error in the service token file", "path", path, "line", e.Line, "reason", e.Err.Error())
+			if !errors.Is(e, ErrDuplicate) {
+				invalid.Add(e.Line, e.Err)
+			}
 		}
-		return tokens
+		return tokens, invalid
 	}
 	loaded := func(t *Tokens) { log.Info("loaded the service tokens of the file", "path", path, "tokens", t.Len()) }
 	return &Store{localfile.FollowParsed(on, path, log, parse, (*Tokens).equal, loaded)}

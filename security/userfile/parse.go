@@ -130,6 +130,9 @@ func entries(file string, lines localfile.Lines, take func(number int, text stri
 		if line.Entry != "" {
 			err = take(line.Number, line.Entry)
 		}
+		if errors.Is(err, ErrDuplicate) && len(wrong) >= maxLineErrors/2 {
+			continue // duplicates must not hide an invalid line
+		}
 		if err != nil && len(wrong) < maxLineErrors {
 			wrong = append(wrong, LineError{file, line.Number, err})
 		}

@@ -11,6 +11,7 @@
 package userfile
 
 import (
+	"errors"
 	"fmt"
 	"iter"
 	"log/slog"
@@ -73,6 +74,8 @@ type Store struct {
 	current   atomic.Pointer[Users]
 	followers []*localfile.Follower
 
+	invalid map[string]*atomic.Pointer[localfile.InvalidLines] // for UsersFile and RolesFile
+
 	mu       sync.Mutex // held while a file's new content is processed
 	dir      string
 	hashes   map[string]token.Hash
@@ -94,6 +97,7 @@ func Open(dir string, log *slog.Logger) *Store { return open(machine.Machine{}, 
 func open(on machine.Machine, dir string, log *slog.Logger) *Store {
 	s := &Store{machine: on, log: log, dir: dir, commentLike: map[string]bool{}}
 	s.current.Store(&Users{})
+	s.invalid = map[string]*atomic.Pointer[localfile.InvalidLines]{UsersFile: {}, RolesFile: {}}
 	s.follow(filepath.Join(dir, RolesFile), func(data []byte) (wrong []LineError) {
 		s.roles = data
 		s.checkNames()
@@ -102,6 +106,7 @@ func open(on machine.Machine, dir string, log *slog.Logger) *Store {
 	})
 	s.follow(filepath.Join(dir, UsersFile), func(data []byte) (wrong []LineError) {
 		s.hashes, wrong = parseUsers(data)
+		s.setInvalid(UsersFile, wrong)
 		s.remember(maps.Keys(s.hashes))
 		s.checkNames()
 		return wrong
@@ -166,6 +171,19 @@ func (s *Store) Unreadable() (files []string) {
 	return files
 }
 
+// Invalid returns the invalid lines of a file, which must be UsersFile or RolesFile.
+func (s *Store) Invalid(file string) localfile.InvalidLines { return *s.invalid[file].Load() }
+
+func (s *Store) setInvalid(file string, wrong []LineError) {
+	var invalid localfile.InvalidLines
+	for _, e := range wrong {
+		if !errors.Is(e, ErrDuplicate) {
+			invalid.Add(e.Line, e.Err)
+		}
+	}
+	s.invalid[file].Store(&invalid)
+}
+
 // Close stops reloading. Current remains usable.
 func (s *Store) Close() {
 	for _, f := range s.followers {
@@ -177,7 +195,8 @@ func (s *Store) Close() {
 // holds the lock and has parsed the file at path.
 func (s *Store) publish(path string, wrong []LineError) {
 	s.warn(path, wrong)
-	rolesOf, _ := parseRoles(s.roles, s.isUser)
+	rolesOf, inRoles := parseRoles(s.roles, s.isUser)
+	s.setInvalid(RolesFile, inRoles) // a change of the users can make a line valid
 	users := combine(s.hashes, rolesOf)
 	for name, hash := range s.recovery {
 		users.byName[name] = User{name, hash, []string{"superuser"}}

@@ -10,16 +10,19 @@ import (
 // Latest has what was last parsed from a file that is followed.
 type Latest[T any] struct {
 	current  atomic.Pointer[T]
+	invalid  atomic.Pointer[InvalidLines]
 	follower *Follower
 }
 
 // FollowParsed is Follow for a file that stands for one value, which is at first the zero value. A
 // parsed value replaces it unless they are equal, and loaded is called after that.
-func FollowParsed[T any](on machine.Machine, path string, log *slog.Logger, parse func(data []byte) *T, equal func(a, b *T) bool, loaded func(*T)) *Latest[T] {
+func FollowParsed[T any](on machine.Machine, path string, log *slog.Logger, parse func(data []byte) (*T, InvalidLines), equal func(a, b *T) bool, loaded func(*T)) *Latest[T] {
 	l := &Latest[T]{}
 	l.current.Store(new(T))
 	l.follower = Follow(on, path, log, func(data []byte) {
-		if value := parse(data); !equal(value, l.Current()) {
+		value, invalid := parse(data)
+		l.invalid.Store(&invalid)
+		if !equal(value, l.Current()) {
 			l.current.Store(value)
 			loaded(value)
 		}
@@ -29,6 +32,9 @@ func FollowParsed[T any](on machine.Machine, path string, log *slog.Logger, pars
 
 // Current returns the current value, never nil.
 func (l *Latest[T]) Current() *T { return l.current.Load() }
+
+// Invalid returns the invalid lines of the content that was last read.
+func (l *Latest[T]) Invalid() InvalidLines { return *l.invalid.Load() }
 
 // Unreadable reports whether the last read of the file failed.
 func (l *Latest[T]) Unreadable() bool { return l.follower.Unreadable() }

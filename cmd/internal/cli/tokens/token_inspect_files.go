@@ -31,7 +31,8 @@ func compareFiles(ctx context.Context, c *cli.Client, account string, nodes []*n
 
 // noteFiles explains the rows of file tokens. It must follow the table, which reads the views to their end.
 func noteFiles(p *cli.Program, nodes []*nodeView, files *jetonclient.FileComparison, err error) {
-	if !slices.ContainsFunc(nodes, func(n *nodeView) bool { return len(n.report.Files.ByName) > 0 || n.answers && n.notCompared }) {
+	hasWarnings := err == nil && len(files.Warnings) > 0 // an invalid file may leave no row
+	if !hasWarnings && !slices.ContainsFunc(nodes, func(n *nodeView) bool { return len(n.report.Files.ByName) > 0 || n.answers && n.notCompared }) {
 		return
 	}
 	if err != nil {
