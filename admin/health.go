@@ -185,7 +185,9 @@ func (s *Service) judge(info NodesInfo) (h Health, ofCluster problem.Problem) {
 func (info *NodesInfo) restartRisk(voters, answering int) problem.Problem {
 	var fragile []string
 	for _, n := range info.Nodes {
-		mayNotStart := func(p problem.Problem) bool { return p.Node == n.Name && p.Is(problem.Damaged, problem.Unverified) }
+		mayNotStart := func(p problem.Problem) bool {
+			return p.Node == n.Name && p.Is(problem.Damaged, problem.Unverified, problem.RestartBlocked)
+		}
 		if n.Voter && slices.ContainsFunc(info.Problems, mayNotStart) {
 			fragile = append(fragile, n.Name)
 		}

@@ -42,6 +42,7 @@ type findings struct {
 	identityErr    atomic.Pointer[error]            // the result of the latest check of those files
 	intactIdentity atomic.Uint32                    // the checksum of those files when they were last verified
 	cure           atomic.Pointer[fsm.Repair]       // the latest repair without a rejoin; only At and Cause are set
+	restartBlocked atomic.Pointer[problem.Problem]  // nil unless the next start would lack a permission
 }
 
 func (n *Node) newComparer() *comparison.Comparer {
@@ -203,6 +204,9 @@ func (n *Node) integrityProblem() problem.Problem {
 	if kinds := n.comparer.Differences(); kinds != nil {
 		return problem.Diverged.At(n.Name(), fmt.Sprintf("the state of %s differs from that of other nodes, in %s", n.Name(), strings.Join(kinds, ", ")),
 			"run `jeton node verify`, and see "+integrity.Runbook)
+	}
+	if blocked := n.findings.restartBlocked.Load(); blocked != nil {
+		return *blocked
 	}
 	if c := n.adapter.cluster.Load(); c != nil {
 		if err := cmp.Or(c.Unverified(), *cmp.Or(n.findings.identityErr.Load(), new(error))); err != nil {

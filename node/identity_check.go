@@ -88,6 +88,7 @@ func (n *Node) checkIdentity() error {
 
 // watchIdentity writes the missing identityFiles of a running node back, and logs other damage to them once.
 func (n *Node) watchIdentity() {
+	n.watchPermissions()
 	n.restoreIdentity()
 	known := n.findings.identity.Load() != nil
 	if err := n.checkIdentity(); integrity.IsDamage(err) && !known {
