@@ -30,6 +30,7 @@ type reading struct {
 	disk        diskspace.Reading
 	sawOther    bool // a node of another cluster
 	expiring    expiringTokens
+	files       []prometheus.Metric
 	holders     []prometheus.Metric
 	unprotected unprotectedServices
 	guards      lending.Status
@@ -99,6 +100,7 @@ func (n *Node) reading() reading {
 	r.clients = n.client.Stats()
 	r.clockOffset = n.clock.Offset()
 	r.integrity = n.integrityReading()
+	r.files = n.fileMetrics()
 	r.sawOther = n.seesOtherCluster()
 	r.disk = n.diskSpace()
 	r.lateness, r.shed = n.gate.Lateness(), n.gate.Shed()
@@ -270,6 +272,8 @@ func (c *nodeCollector) Describe(out chan<- *prometheus.Desc) {
 		out <- n.desc
 	}
 	out <- secondHolderDesc
+	out <- fileInvalidDesc
+	out <- restartBlockedDesc
 }
 
 // Collect implements prometheus.Collector.
@@ -277,6 +281,9 @@ func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 	now := c.read()
 	for _, holder := range now.holders {
 		out <- holder
+	}
+	for _, metric := range now.files {
+		out <- metric
 	}
 	for _, n := range c.numbers {
 		if (n.always || now.open) && (!n.fromLeader || now.leaderReports) && (!n.fromDisk || now.disk.Known()) {
