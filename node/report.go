@@ -1,6 +1,7 @@
 package node
 
 import (
+	"strings"
 	"time"
 
 	"jeton/admin"
@@ -23,11 +24,26 @@ func (n *Node) report() admin.NodeReport {
 			warnings = append(warnings, problem.ClientSecret.At(n.Name(), "at "+n.Name()+", "+warning, ""))
 		}
 	}
-	warnings = problem.Existing(warnings...)
+	warnings = problem.Existing(append(warnings, n.invalidTLSFiles()...)...)
 	return admin.NodeReport{
 		ClockOffset: n.clock.Offset(), Settings: n.opts.Settings.MustAgree(), Problems: append(problem.Existing(damage, secondCluster), warnings...),
 		Integrity: damage.String(), SecondCluster: secondCluster.String(), Warnings: problem.Sentences(warnings),
 	}
+}
+
+// invalidTLSFiles reports the configured TLS files that the node could not reload.
+func (n *Node) invalidTLSFiles() (problems []problem.Problem) {
+	add := func(paths ...string) {
+		problems = append(problems, problem.FileInvalid.At(n.Name(), n.Name()+" cannot load the TLS files "+strings.Join(paths, ", ")+", and keeps using their previous content",
+			"correct them before you restart the node, because it cannot start with them; its log has the details"))
+	}
+	if bad, _ := n.client.PairHealth(); bad {
+		add(n.opts.Settings.HTTPSSLCertificate, n.opts.Settings.HTTPSSLKey)
+	}
+	if bad, _ := n.client.CAHealth(); bad {
+		add(n.opts.Settings.HTTPSSLCertificateAuthorities...)
+	}
+	return problems
 }
 
 // warnOfDifferences logs how this node's setup could harm the cluster, as soon as it knows the members.

@@ -70,6 +70,7 @@ func TestABadCertificateIsReportedUntilItIsFixed(t *testing.T) {
 			}
 			return nil
 		})
+		testkit.WantIn(t, c.Nodes[0].Do("GET", "/_jeton/facts", "").Body, "file_invalid", "http.crt")
 		untilShown(t, c, "first", first)
 		if n := log.Count("level=ERROR"); n != 1 {
 			t.Errorf("%d errors were logged", n)
