@@ -212,13 +212,16 @@ func (r Result) invalidFiles(account string) (problems []problem.Problem) {
 func differs(e FileEntry) problem.Problem {
 	groups := make([]string, len(e.Groups))
 	for i, nodes := range e.Groups {
-		groups[i] = strings.Join(nodes, ", ")
+		groups[i] = strings.Join(nodes, " and ")
 	}
 	remedy := "copy the right line to the other nodes"
 	if e.File == UserRoles || e.File == Roles {
 		remedy = "copy the right file to the other nodes"
 	}
-	return problem.FilesDiffer.New(fmt.Sprintf("%s: the entries for [%s] differ between %s", e.File, e.Name, strings.Join(groups, " | ")), remedy)
+	if e.File == Users {
+		remedy += ", even if the password is the same, because each hash has its own salt"
+	}
+	return problem.FilesDiffer.New(fmt.Sprintf("%s: the entries for [%s] differ: one version is on %s", e.File, e.Name, strings.Join(groups, ", another on ")), remedy)
 }
 
 func onlyOn(e FileEntry) problem.Problem {

@@ -44,7 +44,7 @@ func TestFileTokensOfTheSameNameAreNotShownAsEqual(t *testing.T) {
 		const inspect = "token inspect " + fleetServer + " --all-nodes"
 		w.prints(nodes[0], inspect, "same file differs #1 differs #2 differs #3", "copy")
 		w.prints(nodes[0], inspect+" -o json", `"differing": 1`)
-		w.prints(nodes[1], "status", "is green", "needs attention:", "service_tokens: the entries for [elastic/fleet-server/same] differ between node0 | node1 | node2")
+		w.prints(nodes[1], "status", "is green", "needs attention:", "service_tokens: the entries for [elastic/fleet-server/same] differ: one version is on node0, another on node1, another on node2")
 		w.says("the value", func() string { return w.command(nodes[0], value, "token", "inspect", "--value-file", "-") },
 			"Nodes: node2", "a different secret on node0, node1")
 
