@@ -34,6 +34,9 @@ func (info *NodesInfo) addSlowMembers(o peer.Overview, self string) {
 		case !recent:
 		case n.diagnosis.Is(problem.LeaderLink, problem.Unhealthy):
 			n.diagnosis = cmp.Or(own, ofLeader, n.diagnosis)
+			if n.State == StateCatchingUp && n.diagnosis == ofLeader {
+				n.State = StateUnwell // its lag needs no finding of its own
+			}
 		case n.diagnosis.Is(problem.Unreachable):
 			n.diagnosis = cmp.Or(ofLink(n.ID), ofLink(self), n.diagnosis)
 		}

@@ -312,7 +312,7 @@ type FileComparison struct {
 	// Entries lists those of both kinds that the caller may see, the differing ones first. It has
 	// at most 100, unless the comparison is for one account.
 	Entries []FileEntry `json:"entries"`
-	// Warnings are sentences about differing entries and unreadable files.
+	// Warnings are sentences about invalid lines, differing entries and unreadable files.
 	Warnings []string `json:"warnings"`
 	// Notes are sentences about partial entries, and about nodes that were not compared.
 	Notes []string `json:"notes"`

@@ -30,7 +30,7 @@ func TestTheOverviewSaysWhereFilesDiffer(t *testing.T) {
 			return nil
 		})
 		p := signedIn(t, nodes[0], "elastic", c.Password)
-		p.expect(http.StatusOK, "users: the entries for [&lt;b&gt;kim] differ between node0 | node1")(p.open(""))
+		p.expect(http.StatusOK, "users: the entries for [&lt;b&gt;kim] differ: one version is on node0, another on node1")(p.open(""))
 		p.expect(http.StatusOK, "users: [node1] is only on node1")(p.open(""))
 	})
 }

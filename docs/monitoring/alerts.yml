@@ -529,6 +529,30 @@ groups:
             status".
           runbook_url: docs/operate/runbooks.md#jetonmembernotrepaired
 
+      - alert: JetonRestartBlocked
+        expr: jeton_restart_blocked == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} cannot start again"
+          description: >-
+            The node works, but lacks a file permission that its next start needs.
+            Do not stop it. Run "jeton status".
+          runbook_url: docs/operate/runbooks.md#jetonrestartblocked
+
+      - alert: JetonFileInvalid
+        expr: jeton_file_invalid == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.file }} is invalid or unreadable at {{ $labels.instance }}"
+          description: >-
+            Tokens, users or roles in that file may not work. Run "jeton status",
+            which names the lines.
+          runbook_url: docs/operate/runbooks.md#jetonfileinvalid
+
       - alert: JetonStateDiffers
         expr: jeton_state_differs == 1
         for: 2m

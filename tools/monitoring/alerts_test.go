@@ -146,6 +146,11 @@ func stories() []story {
 		{"one alert for all who report it", "JetonMemberNotRepaired", []string{`jeton_cluster_members_damaged` + node0 + ` 0x3 1x20`, `jeton_cluster_members_damaged` + node1 + ` 0x3 1x20`}, 8 * m, []string{`{job="jeton"}`}},
 		{"the member was replaced", "JetonMemberNotRepaired", []string{`jeton_cluster_members_damaged` + node0 + ` 1x5 0x9`}, 8 * m, nil},
 
+		{"root owns the data", "JetonRestartBlocked", []string{`jeton_restart_blocked` + node2 + ` 0x3 1x20`}, 8 * m, []string{node2}},
+		{"the owner was restored", "JetonRestartBlocked", []string{`jeton_restart_blocked` + node2 + ` 1x5 0x9`}, 8 * m, nil},
+		{"a line is invalid", "JetonFileInvalid", []string{`jeton_file_invalid{file="users", instance="node0", job="jeton"} 0x3 1x20`}, 8 * m, []string{`{file="users", instance="node0", job="jeton"}`}},
+		{"the line was corrected", "JetonFileInvalid", []string{`jeton_file_invalid{file="users", instance="node0", job="jeton"} 1x5 0x9`}, 8 * m, nil},
+
 		{"one node's state differs", "JetonStateDiffers", []string{`jeton_state_differs` + node0 + ` 0x20`, `jeton_state_differs` + node2 + ` 0x3 1x20`}, 8 * m, []string{node2}},
 		{"the states agree again", "JetonStateDiffers", []string{`jeton_state_differs` + node2 + ` 1x5 0x9`}, 8 * m, nil},
 

@@ -86,7 +86,7 @@ func nodeOptions(p *cli.Program, o startOptions) (node.Options, error) {
 	}
 	s, warnings, err := settings.Load(configDir, o.config.Settings, p.Environ)
 	if err != nil {
-		return node.Options{}, err
+		return node.Options{}, node.ExplainOwner(err, configDir)
 	}
 	logger := p.ServerLogger(s.LoggerLevel, s.LoggerFormat)
 	for _, w := range slices.Concat(warnings, unreadSettings(p, o.config), unreadESHome(p, o.config)) {

@@ -169,6 +169,20 @@ groups:
             Its callers get 502 or 503. Read the proxy's log.
           runbook_url: docs/operate/runbooks.md#jetonproxyportnotready
 
+      # The gauge keeps its value until the next request, so an idle port must not alert.
+      - alert: JetonProxyPortFailing
+        expr: >-
+          jeton_proxy_port_failing == 1
+          and sum without (result) (increase(jeton_proxy_requests_total[5m])) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Calls of the proxy {{ $labels.instance }} do not reach {{ $labels.service }}"
+          description: >-
+            Its callers get 502 or 503. Find the cause with "jeton status".
+          runbook_url: docs/operate/runbooks.md#jetonproxyportfailing
+
       - alert: JetonGuardNotReady
         expr: jeton_guard_ready == 0
         for: 2m
@@ -288,6 +302,29 @@ groups:
           description: >-
             Events are dropped once the queue is full. Read the node's log.
           runbook_url: docs/operate/runbooks.md#jetonauditwriteerrors
+
+      - alert: JetonMemberSlow
+        expr: max by (job, member, code) (jeton_member_slow{code!="commits_stalled"}) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.member }} does not keep up: {{ $labels.code }}"
+          description: >-
+            Revocations may wait for that node. "jeton status" gives the
+            evidence, and says whether it is safe to stop the node.
+          runbook_url: docs/operate/runbooks.md#jetonmemberslow
+
+      - alert: JetonCommitsStalled
+        expr: max by (job, member) (jeton_member_slow{code="commits_stalled"}) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The leader {{ $labels.member }} commits no change"
+          description: >-
+            Its entries do not reach the other voters. Check its MTU.
+          runbook_url: docs/operate/runbooks.md#jetoncommitsstalled
 
       - alert: JetonCommitsSlow
         expr: rate(raft_commitTime_sum[5m]) / rate(raft_commitTime_count[5m]) > 250
@@ -491,6 +528,30 @@ groups:
             The member neither serves nor votes. Read the reason with "jeton
             status".
           runbook_url: docs/operate/runbooks.md#jetonmembernotrepaired
+
+      - alert: JetonRestartBlocked
+        expr: jeton_restart_blocked == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} cannot start again"
+          description: >-
+            The node works, but lacks a file permission that its next start needs.
+            Do not stop it. Run "jeton status".
+          runbook_url: docs/operate/runbooks.md#jetonrestartblocked
+
+      - alert: JetonFileInvalid
+        expr: jeton_file_invalid == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.file }} is invalid or unreadable at {{ $labels.instance }}"
+          description: >-
+            Tokens, users or roles in that file may not work. Run "jeton status",
+            which names the lines.
+          runbook_url: docs/operate/runbooks.md#jetonfileinvalid
 
       - alert: JetonStateDiffers
         expr: jeton_state_differs == 1
