@@ -148,6 +148,10 @@ func (b *barriers) holder(id string) *rounds[uint64] {
 // holdsLimit is how long a member waits before it says what it holds.
 const holdsLimit = 200 * time.Millisecond
 
+// slowHoldsLimit is for a member with a slow disk. Under steady writes, that member never holds everything, so each
+// request takes the whole limit. A revocation can wait for two such requests after the member has applied it.
+const slowHoldsLimit = 25 * time.Millisecond
+
 // askHolds asks a member to wait briefly until it holds everything that is applied here,
 // which covers what all waiting revocations need.
 func (b *barriers) askHolds(ctx context.Context, id string) (uint64, error) {
@@ -174,7 +178,7 @@ func (b *barriers) holds(ctx context.Context, leader string, body []byte) (any, 
 	// it holds everything. So it soon answers with what it has.
 	limit := holdsLimit
 	if b.c.disk.speed().Slow() {
-		limit /= 8 // this member always lags, and each revocation would wait for two more requests
+		limit = slowHoldsLimit
 	}
 	waiting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

@@ -33,6 +33,7 @@ const (
 	rpcDemote    = "demote"
 	rpcAsk       = "ask"
 	rpcInstance  = "instance"
+	rpcReaches   = "reaches"
 )
 
 // Cluster is this node's part in the cluster. It holds what everything needs, such as Raft
@@ -220,6 +221,7 @@ func (c *Cluster) run(conf *raft.Config) error {
 		rpcAsk:        c.topics.answerTopic,
 		peer.RPCAdmit: forwardedJoin(c, c.admission.admitSeeded),
 		rpcInstance:   c.copyGuard.answer,
+		rpcReaches:    c.stepDown.reaches,
 	}
 	newNodes := map[string]peer.Handler{peer.RPCJoin: forwardJoin(c, peer.RPCJoin, c.admission.admit)}
 	if c.cfg.Repairs != nil {

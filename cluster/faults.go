@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 )
 
 // largeMessage is the size of a request that needs full packets at any MTU, although TLS begins with small records.
-const largeMessage = 128 << 10
+const largeMessage = 64 << 10
 
 const checkMTU = "check that the MTU of its network interface fits the whole path to the other nodes, and that the link is not saturated"
 
@@ -25,12 +26,13 @@ type faults struct {
 	c           *Cluster
 	replication atomic.Pointer[problem.Problem] // nil while this node's messages arrive
 	shortage    atomic.Pointer[shortage]        // nil before the first
+	wasShort    bool                            // in the previous check; only checkDescriptors uses it
 }
 
-// shortage is a time in which this node has repeatedly lacked file descriptors.
+// shortage is the latest time at which two successive checks have found no spare file descriptors.
 type shortage struct {
-	first, latest time.Time
-	err           error
+	at  time.Time
+	err error
 }
 
 // problem returns the worst fault, if there is any.
@@ -45,21 +47,18 @@ func (f *faults) problem() problem.Problem {
 
 func (f *faults) lacksDescriptors() bool {
 	s := f.shortage.Load()
-	return s != nil && s.latest.After(s.first) && time.Since(s.latest) < slowness.ClearAfter
+	return s != nil && time.Since(s.at) < slowness.ClearAfter
 }
 
 func (f *faults) checkDescriptors() {
 	if f.c.cfg.SpareDescriptors == nil {
 		return
 	}
-	if err := f.c.cfg.SpareDescriptors(); err != nil {
-		now := time.Now()
-		first := now
-		if before := f.shortage.Load(); before != nil && now.Sub(before.latest) < slowness.ClearAfter {
-			first = before.first
-		}
-		f.shortage.Store(&shortage{first, now, err})
+	err := f.c.cfg.SpareDescriptors()
+	if err != nil && (f.wasShort || f.lacksDescriptors()) {
+		f.shortage.Store(&shortage{time.Now(), err})
 	}
+	f.wasShort = err != nil
 }
 
 // stalled reports whether the latest checkCommits has found that this leader commits nothing.
@@ -73,11 +72,12 @@ func (f *faults) stalled() bool {
 func (f *faults) checkCommits() {
 	c, name := f.c, f.c.cfg.Self.Name
 	term := c.raft.CurrentTerm()
-	if waiting := f.starvedVoters(term); len(waiting) > 0 {
+	if waiting, blocked := f.waitingVoters(term); len(waiting) > 0 {
 		reason := "its entries do not reach " + c.names(waiting) + ", although its small messages do"
-		f.replication.Store(new(problem.CommitsStalled.At(name, "the leader "+name+" commits no change, because "+reason,
-			"stop it so that a different node leads, and "+checkMTU)))
-		c.stepDown.try(term, reason, waiting, "") // a transfer would wait for the same entries
+		f.replication.Store(new(problem.CommitsStalled.At(name, "the leader "+name+" commits no change, because "+reason, checkMTU)))
+		if blocked { // otherwise the links may only be too thin for a large entry, whichever node leads
+			c.stepDown.try(term, reason, waiting, false) // a transfer would wait for the same entries
+		}
 		return
 	}
 	if f.replication.Load() == nil {
@@ -85,7 +85,7 @@ func (f *faults) checkCommits() {
 	}
 	// A follower sends no entries, so only a test shows whether the fault remains.
 	var lost *problem.Problem
-	if missed := f.missedByLargeMessage(); len(missed) > 0 {
+	if missed := c.pollVoters(c.ctx); f.losesLargeMessages(missed) {
 		lost = new(problem.MessagesLost.At(name, fmt.Sprintf("%s could not commit as the leader, and its messages of %d KiB do not reach %s", name, largeMessage>>10, c.names(missed)),
 			"large changes fail at that node, so "+checkMTU))
 	}
@@ -93,46 +93,61 @@ func (f *faults) checkCommits() {
 	sleep(c.ctx, c.timing.Heartbeat)
 }
 
-// starvedVoters watches an uncommitted entry for stalledAfter heartbeats. If the commit index has not moved, it returns
-// the voters that lack entries and have received none meanwhile, although they respond and their disks are well.
-func (f *faults) starvedVoters(term uint64) statuses {
+// waitingVoters watches an uncommitted entry. If the commit index does not move, it returns the voters that lack
+// entries and have received none meanwhile, although nothing keeps them from storing entries. That takes stalledAfter
+// heartbeats if large messages are blocked, and otherwise long enough for Raft to retry.
+func (f *faults) waitingVoters(term uint64) (voters statuses, blocked bool) {
 	c := f.c
-	committed := c.raft.CommitIndex()
-	stalledFor := func(heartbeats time.Duration) bool {
-		sleep(c.ctx, heartbeats*c.timing.Heartbeat)
-		return c.Leads() && c.raft.CurrentTerm() == term && c.raft.CommitIndex() == committed
+	committed, began := c.raft.CommitIndex(), time.Now()
+	stalledFor := func(d time.Duration) bool {
+		for c.ctx.Err() == nil && c.Leads() && c.raft.CurrentTerm() == term && c.raft.CommitIndex() == committed {
+			if time.Since(began) >= d {
+				return true
+			}
+			sleep(c.ctx, c.timing.Tick)
+		}
+		return false
 	}
-	if !c.Leads() || c.raft.LastIndex() <= committed || !stalledFor(1) {
-		return nil
+	if c.raft.LastIndex() <= committed || !stalledFor(c.timing.Heartbeat) {
+		return nil, false
 	}
-	own, before := c.ownStatus(), c.pollVoters(c.ctx)
-	if !stalledFor(stalledAfter - 1) {
-		return nil
+	own, before, patience := c.ownStatus(), c.pollVoters(c.ctx), appendRetry
+	maps.DeleteFunc(before, func(_ string, v Status) bool { return v.compareLog(own) >= 0 })
+	if blocked = f.losesLargeMessages(before); blocked {
+		patience = stalledAfter * c.timing.Heartbeat
 	}
-	voters := c.pollVoters(c.ctx)
+	if len(before) == 0 || !stalledFor(patience) {
+		return nil, false
+	}
+	voters = c.pollVoters(c.ctx)
 	maps.DeleteFunc(voters, func(id string, now Status) bool {
-		// A voter that applies entries slowly takes no new ones, and a team's load can cause that.
-		then, responded := before[id]
-		return !responded || now.compareLog(own) >= 0 || now.compareLog(then) != 0 || now.Disk.Unsteady() || now.Occupied
+		// A voter that applies entries slowly is occupied, and a team's load can cause that.
+		then, lacked := before[id]
+		return !lacked || now.compareLog(then) != 0 || now.Disk.Worst > c.timing.Heartbeat || now.Occupied
 	})
-	if !stalledFor(0) {
-		return nil
+	if !stalledFor(patience) {
+		return nil, false
 	}
-	return voters
+	return voters, blocked
 }
 
-// missedByLargeMessage returns the voters that respond to a small request, unless any of them also responds to a large one.
-func (f *faults) missedByLargeMessage() statuses {
-	c := f.c
-	voters := c.pollVoters(c.ctx)
+// losesLargeMessages reports whether there are voters, and a large request reaches none of them.
+func (f *faults) losesLargeMessages(voters statuses) bool {
+	ctx, cancel := context.WithTimeout(f.c.ctx, 2*askLimit)
+	defer cancel()
+	var (
+		asking  sync.WaitGroup
+		arrived atomic.Bool
+	)
 	for id := range voters {
-		ctx, cancel := context.WithTimeout(c.ctx, askLimit)
-		err := c.wire.call(ctx, id, rpcTerm, make([]byte, largeMessage), new(termAnswer))
-		if cancel(); !peer.Unanswered(err) {
-			return nil
-		}
+		asking.Go(func() {
+			if err := f.c.wire.call(ctx, id, rpcTerm, make([]byte, largeMessage), new(termAnswer)); !peer.Unanswered(err) {
+				arrived.Store(true)
+			}
+		})
 	}
-	return voters
+	asking.Wait()
+	return len(voters) > 0 && !arrived.Load()
 }
 
 func (c *Cluster) names(voters statuses) string {

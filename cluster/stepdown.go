@@ -3,12 +3,14 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"jeton/cluster/peer"
 	"jeton/internal/slowness"
 )
 
@@ -74,21 +76,19 @@ func (c *Cluster) best(voters statuses) string {
 // checkMachine steps down if this leader lacks file descriptors, or has a far slower disk than the other voters.
 func (s *stepDown) checkMachine() {
 	c := s.c
-	term, disk, starved := c.raft.CurrentTerm(), c.disk.speed(), c.faults.lacksDescriptors()
-	if !disk.Slow() && !starved || !s.allowed(term) {
+	term, disk, noFiles := c.raft.CurrentTerm(), c.disk.speed(), c.faults.lacksDescriptors()
+	if !disk.Slow() && !noFiles || !s.allowed(term) {
 		return
 	}
-	reason := "it has run out of file descriptors"
-	if !starved {
-		reason = "its disk takes " + disk.Best.Round(time.Millisecond).String() + " for a write, far longer than the other voters' disks"
+	reason := "its disk takes " + disk.Best.Round(time.Millisecond).String() + " for a write, far longer than the other voters' disks"
+	suffices := disk.FarSlowerThan
+	if noFiles {
+		reason, suffices = "it has run out of file descriptors", func(other slowness.Disk) bool { return !other.FarSlowerThan(disk) }
 	}
 	successors := c.pollVoters(c.ctx)
-	maps.DeleteFunc(successors, func(_ string, v Status) bool { return v.Fault.Exists() || !starved && !disk.FarSlowerThan(v.Disk) })
-	next := c.best(successors)
-	if disk.Best > c.timing.Heartbeat {
-		next = "" // a transfer waits for the writes in progress, and so would take longer than an election
-	}
-	s.try(term, reason, successors, next)
+	maps.DeleteFunc(successors, func(_ string, v Status) bool { return v.Fault.Exists() || !suffices(v.Disk) })
+	// A transfer waits for the writes in progress, and so can take longer than an election.
+	s.try(term, reason, successors, disk.Best <= c.timing.Heartbeat)
 	sleep(c.ctx, c.timing.Heartbeat/2)
 }
 
@@ -104,16 +104,37 @@ func (s *stepDown) allowed(term uint64) bool {
 	return before == nil || time.Since(before.began) >= stepDownEvery || neverReady
 }
 
-// try steps down if the successors form a majority. It first transfers the leadership to next, unless that is "".
-// A second transfer could hit the defect that stuck describes.
-func (s *stepDown) try(term uint64, reason string, successors statuses, next string) {
-	c, before, began := s.c, s.latest.Load(), time.Now()
-	if !slowness.Majority(len(successors), len(c.otherVoters())) || !s.allowed(term) || !s.latest.CompareAndSwap(before, &stepDownAttempt{term: term, began: began}) {
+// canElect reports whether the candidate reaches enough of the successors for a majority without this node.
+// Otherwise, only this node could win the election. A candidate of an earlier release does not say.
+func (s *stepDown) canElect(candidate string, successors statuses) bool {
+	c, peers := s.c, len(s.c.otherVoters())
+	if !slowness.Majority(len(successors), peers) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(c.ctx, 2*askLimit)
+	defer cancel()
+	var reached int
+	body, _ := json.Marshal(slices.Sorted(maps.Keys(successors))) // strings cannot fail
+	return c.wire.call(ctx, candidate, rpcReaches, body, &reached) == nil && slowness.Majority(reached, peers)
+}
+
+// reaches responds to canElect with the number of the listed voters that respond to this node, including itself.
+func (s *stepDown) reaches(ctx context.Context, _ string, body []byte) (any, error) {
+	ids, err := peer.Decode[[]string](body)
+	voters := slices.DeleteFunc(s.c.otherVoters(), func(id string) bool { return !slices.Contains(ids, id) })
+	return 1 + s.c.answering(ctx, voters), err
+}
+
+// try steps down if the successors can elect a leader. It tries at most one transfer, because a second transfer could
+// hit the defect that stuck describes.
+func (s *stepDown) try(term uint64, reason string, successors statuses, withTransfer bool) {
+	c, before, began, next := s.c, s.latest.Load(), time.Now(), s.c.best(successors)
+	if !s.canElect(next, successors) || !s.allowed(term) || !s.latest.CompareAndSwap(before, &stepDownAttempt{term: term, began: began}) {
 		return
 	}
 	s.count.Add(1)
 	c.log.Warn("this leader steps down, because " + reason + "; see docs/operate/slow-nodes.md")
-	if next != "" {
+	if withTransfer {
 		if err := c.transfer(c.ctx, next); err != nil {
 			c.log.Debug("leadership could not be handed over; the other nodes will elect a leader", "error", err)
 		}

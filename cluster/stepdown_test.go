@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -92,6 +93,17 @@ func (tm *team) wantFindings(kinds map[*member]problem.Kind) {
 	}
 }
 
+// wantLeasesFor checks for that long that the members can answer checks.
+func (tm *team) wantLeasesFor(d time.Duration, members []*member) {
+	tm.t.Helper()
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(100 * time.Millisecond) {
+		if i := slices.IndexFunc(members, func(m *member) bool { return !m.leased() }); i >= 0 {
+			tm.t.Errorf("%s has no lease", members[i].self.Name)
+			return
+		}
+	}
+}
+
 func (tm *team) wantStepDowns(want uint64) {
 	tm.t.Helper()
 	var got uint64
@@ -134,7 +146,10 @@ func TestALeaderWithASlowDiskIsReplacedAndNamed(t *testing.T) {
 		t.Run(write.String(), func(t *testing.T) {
 			halfBroken(t, func(tm *team, leader *member) {
 				leader.slowDisk(write)
-				tm.follower().commitFor(promised)
+				var committing sync.WaitGroup
+				committing.Go(func() { tm.others(leader)[0].commitFor(promised) })
+				tm.wantLeasesFor(promised, tm.others(leader))
+				committing.Wait()
 				tm.wantReplaced(leader)
 				tm.wantFindings(map[*member]problem.Kind{leader: problem.DiskSlow})
 				testkit.WantIn(tm.t, tm.leader().slowMembers()[leader.self.ID].String(), "takes "+write.String(), "revocations wait for n0", "it is safe to stop n0")
@@ -218,7 +233,7 @@ func TestALeaderWhoseLargeMessagesAreLostIsReplacedAndNamed(t *testing.T) {
 	halfBroken(t, func(tm *team, leader *member) {
 		leader.impair(dropsLargePackets)
 		leader.proposeLarge()
-		time.Sleep(promised - time.Second)
+		tm.wantLeasesFor(promised-time.Second, tm.members)
 		tm.wantReplaced(leader)
 		time.Sleep(slowness.ClearAfter)
 		tm.wantFindings(map[*member]problem.Kind{leader: problem.MessagesLost})
@@ -230,9 +245,12 @@ func TestALeaderWhoseLargeMessagesAreLostIsReplacedAndNamed(t *testing.T) {
 func TestStalledCommitsAreReportedWhileTheLeaderStays(t *testing.T) {
 	halfBroken(t, func(tm *team, leader *member) {
 		tm.autopilot(func(a *Autopilot) { a.ReplaceSlowLeader = false })
+		for _, m := range tm.members {
+			m.slowDisk(300 * time.Millisecond) // too quick to explain the stall
+		}
 		leader.impair(dropsLargePackets)
 		leader.proposeLarge()
-		time.Sleep(5 * time.Second)
+		time.Sleep(promised)
 		tm.wantFindings(map[*member]problem.Kind{leader: problem.CommitsStalled})
 		testkit.WantIn(tm.t, leader.slowMembers()[leader.self.ID].String(), "do not reach n1, n2", "MTU")
 		tm.wantFindingsClear()
@@ -243,9 +261,10 @@ func TestStalledCommitsAreReportedWhileTheLeaderStays(t *testing.T) {
 func TestALeaderThatWinsAgainAndCannotCommitStepsDownAgain(t *testing.T) {
 	halfBroken(t, func(tm *team, leader *member) {
 		others, term := tm.others(leader), leader.raft.CurrentTerm()
-		tm.split(others[:1], others[1:])
 		leader.impair(dropsLargePackets)
 		leader.proposeLarge()
+		tm.eventually("the leader to step down", leader.stepDown.underWay)
+		tm.split(others[:1], others[1:])
 		tm.eventually("the same node to win", func() bool { return leader.Leads() && leader.raft.CurrentTerm() > term })
 		tm.heal()
 		time.Sleep(promised)
@@ -297,4 +316,33 @@ func TestARevocationWaitsForAtMostTwoWritesOfASlowFollower(t *testing.T) {
 		}
 		revoking.Wait()
 	})
+}
+
+func TestALeaderStaysIfSteppingDownWouldDoHarm(t *testing.T) {
+	t.Parallel()
+	for name, fault := range map[string]func(leader *member, others []*member){
+		"the others have slow disks": func(leader *member, others []*member) {
+			others[0].slowDisk(400 * time.Millisecond)
+			others[1].slowDisk(400 * time.Millisecond)
+			time.Sleep(promised)
+			leader.starved.Store(true)
+		},
+		"the others cannot reach each other": func(leader *member, others []*member) {
+			leader.team.split(others[:1], others[1:])
+			leader.impair(dropsLargePackets)
+			leader.proposeLarge()
+		},
+		"a large entry crosses a link of 1 Mbit/s": func(leader *member, _ []*member) {
+			leader.impair(func(size int) time.Duration { return time.Duration(size) * 8 * time.Microsecond })
+			_ = leader.Commit(within(leader.team.t, time.Second), peer.AnyTerm, command{ID: "large", Fill: make([]byte, 700<<10)}.entry())
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			halfBroken(t, func(tm *team, leader *member) {
+				fault(leader, tm.others(leader))
+				tm.wantLeasesFor(2*promised, tm.members)
+				tm.wantStepDowns(0)
+			})
+		})
+	}
 }

@@ -69,6 +69,9 @@ func (j *Judge) of(id string) *history {
 // Findings returns at most one problem for each member, by id.
 func (j *Judge) Findings(now time.Duration, members []Member) map[string]problem.Problem {
 	maps.DeleteFunc(j.verdicts, func(_ string, v verdict) bool { return now-v.at >= ClearAfter })
+	maps.DeleteFunc(j.histories, func(id string, _ *history) bool {
+		return !slices.ContainsFunc(members, func(m Member) bool { return m.ID == id })
+	})
 	present := where(members, func(m Member) bool { return now-j.of(m.ID).latest.At < GoneAfter })
 	if i := slices.IndexFunc(present, func(m Member) bool { return m.Leader }); i >= 0 {
 		j.judgeLinks(present[i], where(present, func(m Member) bool { return !m.Leader }))
@@ -81,7 +84,13 @@ func (j *Judge) Findings(now time.Duration, members []Member) map[string]problem
 			p = v.problem(m)
 		}
 		if p.Exists() {
-			p.Remedy += "; " + adviceOnStopping(m, members)
+			found[m.ID] = p
+		}
+	}
+	for _, m := range present {
+		// A slow leader needs only a transfer, which also shows whether its own link is at fault.
+		if p := found[m.ID]; p.Exists() && !p.Is(problem.LeaderSlow) {
+			p.Remedy += "; " + adviceOnStopping(m, members, found)
 			found[m.ID] = p
 		}
 	}
@@ -116,7 +125,11 @@ func (j *Judge) judgeLinks(leader Member, followers []Member) {
 			j.blameLink(leader, late[len(late)-1].At, fmt.Sprintf("most voters responded late or not at all to %s, one of them to %d of %d polls", leader.Name, len(late), len(h.polls)))
 		case j.hasBadLink(leader), len(late) < minLateAlone && !j.hasBadLink(m):
 		case 2*len(alike) < max(1, len(peers)) || j.hasBadLink(m):
-			j.blameLink(m, late[len(late)-1].At, fmt.Sprintf("%s responded late or not at all to %d of the last %d polls of %s", m.Name, len(late), len(h.polls), leader.Name))
+			cause := fmt.Sprintf("%s responded late or not at all to %d of the last %d polls of %s", m.Name, len(late), len(h.polls), leader.Name)
+			if len(peers) == 0 {
+				cause += " (no third voter responds, so the fault may be at either of the two)"
+			}
+			j.blameLink(m, late[len(late)-1].At, cause)
 		}
 		lagging := where(peers, func(peer Member) bool { return j.of(peer.ID).latest.Lags })
 		if h.lagged() >= lastingLag && 2*len(lagging) < len(peers) && !j.hasBadLink(leader) {
@@ -150,9 +163,9 @@ func (v verdict) problem(m Member) problem.Problem {
 	return kind.At(m.Name, v.cause, "revocations wait for "+m.Name+", so "+check)
 }
 
-func adviceOnStopping(m Member, members []Member) string {
+func adviceOnStopping(m Member, members []Member, found map[string]problem.Problem) string {
 	others := otherVoters(members, m)
-	if healthy := where(others, func(other Member) bool { return other.Healthy }); m.Voter && !Majority(len(healthy), len(others)) {
+	if healthy := where(others, func(other Member) bool { return other.Healthy && !found[other.ID].Exists() }); m.Voter && !Majority(len(healthy), len(others)) {
 		return "do not stop " + m.Name + " for long, because the healthy voters have no majority without it"
 	}
 	return "it is safe to stop " + m.Name + " while the other nodes keep running"

@@ -163,3 +163,14 @@ func TestAShortBurstOfSlowWritesIsNoSlowDisk(t *testing.T) {
 		t.Errorf("after 7 s: %+v", w.Disk())
 	}
 }
+
+func TestStoppingANodeIsNotSafeIfTheMajorityThenNeedsASlowVoter(t *testing.T) {
+	j, members := NewJudge(nil), []Member(nil)
+	for id, write := range map[string]time.Duration{"a": ms, "b": time.Second, "c": time.Second} {
+		j.Add(id, Poll{At: pollEvery, Disk: Disk{write, write}})
+		members = append(members, Member{ID: id, Name: id, Leader: id == "a", Voter: true, Healthy: true})
+	}
+	if advice := j.Findings(pollEvery, members)["b"].Remedy; !strings.Contains(advice, "do not stop b") {
+		t.Error(advice)
+	}
+}
