@@ -75,6 +75,7 @@ func measureGreed(dir string) error {
 		return err
 	}
 	atMost(0, float64(n.bank.closeStreams()), "open streams of another team that a greedy team closes")
+	e.noteBlame("a greedy team")
 	atMost(256, float64(e.peakMemory-before), "MiB that a greedy team adds to a node")
 	if err := n.restart(); err != nil {
 		return err

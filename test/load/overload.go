@@ -131,6 +131,7 @@ func (o *overload) run(dir string) error {
 			o.recovery, o.note, err = math.Inf(1), err.Error(), nil
 			atMost(giveUpAfter.Seconds(), o.recovery, "overload, %s: seconds until the guards are healthy without a fault", o.name)
 		}
+		o.noteBlame("overload, " + o.name)
 		return errors.Join(err, o.finish())
 	})
 }
