@@ -2,15 +2,11 @@ package node
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 
 	"jeton/internal/problem"
 	"jeton/internal/system/localfile"
-	"jeton/internal/text/shell"
 	"jeton/node/settings"
 )
 
@@ -53,47 +49,10 @@ func (n *Node) watchPermissions() {
 		n.findings.restartBlocked.Store(nil)
 		return
 	}
-	cause, remedy := explainOwner(err, n.id.dir, n.opts.ConfigDir)
+	cause, remedy := localfile.WrongOwner(err, n.id.dir, n.opts.ConfigDir)
 	p := problem.RestartBlocked.At(n.Name(), fmt.Sprintf("%s works, but cannot start again: %v%s", n.Name(), err, cause),
 		"do not stop the node; "+cmp.Or(remedy, "correct the permissions of that path"))
 	if n.findings.restartBlocked.Swap(&p) == nil {
 		n.log.Error(p.String())
 	}
-}
-
-// ExplainOwner adds the cause and the remedy to an error about a path that belongs to a different user.
-// It returns other errors unchanged. dirs are the node's own directories.
-func ExplainOwner(err error, dirs ...string) error {
-	if cause, remedy := explainOwner(err, dirs...); cause != "" {
-		return fmt.Errorf("%w%s; start the node as its usual user, or %s", err, cause, remedy)
-	}
-	return err
-}
-
-func explainOwner(err error, dirs ...string) (cause, remedy string) {
-	denied, ok := errors.AsType[*fs.PathError](err)
-	if !ok || !errors.Is(denied, fs.ErrPermission) {
-		return "", ""
-	}
-	path, _ := filepath.Abs(denied.Path) // it fails only without a working directory
-	info, err := os.Stat(path)
-	for ; err != nil; info, err = os.Stat(path) { // find the directory that hides the file
-		if path == filepath.Dir(path) {
-			return "", ""
-		}
-		path = filepath.Dir(path)
-	}
-	owner, self := localfile.OwnerAndSelf(info)
-	if owner == self {
-		return "", ""
-	}
-	cause = fmt.Sprintf(" (%s belongs to %s, but the node runs as %s)", path, owner, self)
-	for _, dir := range dirs { // never advise a chown of a shared directory, such as /var/lib
-		dir, _ = filepath.Abs(dir)
-		if below, err := filepath.Rel(dir, path); err == nil && filepath.IsLocal(below) {
-			// With the slash, chown follows a directory that is a link.
-			return cause, "run `" + shell.Command("chown -R", self, dir+"/") + "` as root on its machine"
-		}
-	}
-	return cause, "give " + self + " access to " + path
 }

@@ -28,7 +28,7 @@ func spareDescriptors() error {
 
 var (
 	slowMemberDesc = prometheus.NewDesc("jeton_member_slow", "1 for each member that responds but does not keep up, as the leader reports. The code is that of `jeton status`.", []string{"member", "code"}, nil)
-	diskWriteDesc  = prometheus.NewDesc("jeton_disk_write_seconds", "The quickest small write to Raft's log in the last few seconds; 0 just after the start.", nil, nil)
+	diskWriteDesc  = prometheus.NewDesc("jeton_log_write_seconds", "The quickest small write to Raft's log in the last few seconds; 0 just after the start.", nil, nil)
 	stepDownsDesc  = prometheus.NewDesc("jeton_leader_step_downs_total", "Times this node gave up its leadership because of a slow disk, stalled commits or a lack of file descriptors.", nil, nil)
 )
 

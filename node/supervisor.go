@@ -42,7 +42,7 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 	s := &supervisor{opts: o, watched: make(chan struct{}), done: make(chan struct{})}
 	n, err := s.start(ctx)
 	if err != nil {
-		return nil, ExplainOwner(err, o.Settings.PathData, o.ConfigDir)
+		return nil, localfile.ExplainOwner(err, o.Settings.PathData, o.ConfigDir)
 	}
 	s.current.Store(n)
 	s.running = true

@@ -76,7 +76,7 @@ type view struct {
 	// holdEnd is when the node will believe a leap, on the boot clock; 0: there is no hold.
 	holdEnd time.Duration
 	alone   bool // as in poll
-	jumped  bool // as in solo
+	jumped  bool // the clock has leaped while the node ran
 	// floor is a date and not an origin; see floorAtStart. It is zero once the node is alone or the voters have agreed.
 	floor time.Time
 }

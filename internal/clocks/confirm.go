@@ -6,7 +6,7 @@ import (
 )
 
 // Confirm ends the hold, or returns why it refuses. The voters' time must match now, which is the operator's
-// time. A confirmation therefore never covers a leap that the operator has not seen.
+// time.
 func (c *Clock) Confirm(now time.Time) (refusal string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

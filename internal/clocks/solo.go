@@ -99,7 +99,7 @@ func (c *Clock) Hold(name string) problem.Problem {
 	cause := fmt.Sprintf(what+" for another %s", name, roughly(leap.Abs()), roughly(max(0, v.holdEnd-c.cfg.Boot())))
 	p := problem.ClockLeap.At(name, cause, "if the date is wrong, correct it")
 	if !v.jumped && leap > 0 && leap <= ordinaryDowntime {
-		p.Severity, p.Title = problem.Notice, "the cluster was down"
+		p.Severity, p.Title = problem.Notice, "the cluster was down, or its clocks jumped"
 	}
 	return p
 }

@@ -90,7 +90,7 @@ func (a *assessment) fromProblem(p problem.Problem) Finding {
 	case p.Is(problem.VoterMissing):
 		f.Remedy, f.Command = "add a node, which joins with a token from", a.Command("jeton node join-token", "")
 	case p.Is(problem.ClockLeap):
-		f.Remedy, f.Command = f.Remedy+"; if it is right, you can end the hold with", a.Command("jeton node confirm-time", "")
+		f.Remedy += "; if it is right, you can end the hold by typing today's date in 'jeton node confirm-time YYYY-MM-DD'"
 	case p.Is(problem.Unhealthy):
 		f.Remedy = cmp.Or(f.Remedy, "check its disk and its link to the leader")
 	case p.Is(problem.Unreachable, problem.Unrepaired) && !a.Leaderless(): // a removal would only hide a rollback

@@ -116,7 +116,7 @@ func (a *assessment) baseVerdict(s Service) Verdict {
 	case a.Unread[OfServices] != "", seen.broken != "":
 	case seen.guarded:
 		return Verdict{State: Enforced}
-	case s.AutoTLS && seen.lastCall != 0 && a.Fleet.Complete: // no gateway can have replaced its guard
+	case s.AutoTLS && seen.lastCall != 0 && a.Fleet.HasAllGuards(a.Now): // no gateway can have replaced its guard
 		return Verdict{NoGuard, Warning}
 	case seen.lostHosts != nil, a.Fleet.Instances == nil:
 	case a.isRecent(seen.lastCall):

@@ -102,7 +102,7 @@ func (t Token) RotationDue(now time.Time) bool {
 	if t.Renewable || lifetime <= 0 { // its renewal is overdue, or a wrong clock has dated its creation
 		return true
 	}
-	return expires.Sub(now) <= lifetime/4 && (lifetime >= Soon || expires.Sub(t.lastTouched()) < lifetime/2)
+	return expires.Sub(now) <= lifetime/4 && (lifetime >= Soon || expires.Sub(time.UnixMilli(t.LastUsed)) <= lifetime/2)
 }
 
 // lastTouched is the end of the hour in which the token was last used, or else its creation.

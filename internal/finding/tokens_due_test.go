@@ -14,6 +14,7 @@ func TestWhenATokenIsDueForRotation(t *testing.T) {
 			"four hours, new and in use":  {Created: at(0), LastUsed: at(0), Expires: at(4 * hour)},
 			"four hours, its job is done": {Created: at(-3 * hour), LastUsed: at(-3 * hour), Expires: at(hour)},
 			"four hours, never used":      {Created: at(-3 * hour), Expires: at(hour)},
+			"half an hour, used at once":  {Created: at(-24 * time.Minute), LastUsed: at(-30 * time.Minute), Expires: at(6 * time.Minute)},
 			"eight days, six left":        {Created: at(-2 * day), LastUsed: at(0), Expires: at(6 * day)},
 			"90 days, eight left":         {Created: at(-82 * day), LastUsed: at(0), Expires: at(8 * day)},
 			"renewed in time":             {Created: at(-82 * day), Expires: at(hour), Renewable: true},

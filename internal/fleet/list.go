@@ -73,13 +73,13 @@ type builder struct {
 	gone      map[string]*Instance // those that the replicated state knows to be lost, by their ids
 }
 
-// withHiddenProblems returns the list with a second row for each instance whose Problem hides that it is not renewing.
+// withHiddenProblems returns the list with a second row for each instance whose Problem hides the problem of its process.
 func (b *builder) withHiddenProblems() List {
 	list := b.List
 	list.Instances = slices.Clip(list.Instances)
 	for _, i := range b.Instances {
-		if p := b.processes[i.ID]; p != nil && p.Problem == NotRenewing && i.Problem != "" && i.Problem != NotRenewing {
-			i.Problem = NotRenewing
+		if p := b.processes[i.ID]; p != nil && p.Problem != "" && i.Problem != "" && i.Problem != p.Problem {
+			i.Problem = p.Problem
 			list.Instances = append(list.Instances, i)
 		}
 	}
@@ -250,4 +250,12 @@ func (l List) Find(id string) (Instance, bool) {
 		return Instance{}, false
 	}
 	return named[0], true
+}
+
+// guardsReturnWithin is how long guards may need to reconnect to a node that has started.
+const guardsReturnWithin = 30 * time.Second
+
+// HasAllGuards reports whether all nodes have responded, and guards have had time to reconnect. Proxies take longer.
+func (l *List) HasAllGuards(now time.Time) bool {
+	return l.Complete || l.CompleteSince != 0 && l.MissingNodes == nil && now.Sub(time.UnixMilli(l.CompleteSince)) >= guardsReturnWithin-warmUp
 }

@@ -35,7 +35,7 @@ type Unreached struct {
 	URL      string   `json:"url,omitempty"` // empty if the proxies have their own address for it
 	Accounts []string `json:"accounts"`      // up to ten
 	Causes   []string `json:"causes"`
-	// Managed is set if there is a URL, and the caller may see the service. The other fields need it.
+	// Managed is set if there is a URL, and the user may see the service. Loopback and GuardPort are set only then.
 	Managed bool `json:"managed,omitempty"`
 	// Loopback is set if all guards listen on loopback, but the URL has a different host.
 	Loopback bool `json:"loopback,omitempty"`

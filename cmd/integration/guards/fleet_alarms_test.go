@@ -31,11 +31,11 @@ func TestAShortLivedTokenExpiresSoonOnlyIfItIsUsedNearItsEnd(t *testing.T) {
 		}
 		e.enter("token create shop/web/job --expires 4h")
 		e.call("/", 200)
-		e.enter("token create shop/web/brief --expires 12m")
+		e.enter("token create shop/web/brief --expires 70m")
 		wantDue(0)
 		testkit.WantIn(e.T, e.Printed(0, "token", "list", "--expiring", "7d"), "shop/web/job")
 
-		time.Sleep(7 * time.Minute)
+		time.Sleep(time.Hour) // uses are recorded by the hour
 		e.call("/", 200)
 		wantDue(1)
 	})
@@ -43,7 +43,7 @@ func TestAShortLivedTokenExpiresSoonOnlyIfItIsUsedNearItsEnd(t *testing.T) {
 
 func TestDowntimeIsOneNoticeThatItsCommandEnds(t *testing.T) {
 	tell(t, 3, func(s *site) {
-		e := newEstate(s)
+		e, today := newEstate(s), time.Now().UTC().Format(time.DateOnly)
 		restartAfter := func(downtime time.Duration) {
 			for _, n := range e.cluster.Nodes {
 				n.Stop()
@@ -65,8 +65,9 @@ func TestDowntimeIsOneNoticeThatItsCommandEnds(t *testing.T) {
 				e.Fatalf("want one notice for the cluster: %+v", found)
 			}
 			e.wantWell()
-			testkit.WantIn(e.T, e.as("watcher").Printed(1, "node", "confirm-time"), "manage")
-			e.enter(strings.TrimPrefix(found[0].Command, "jeton "))
+			testkit.WantIn(e.T, e.as("watcher").Printed(1, "node", "confirm-time", today), "manage")
+			testkit.WantIn(e.T, e.Printed(1, "node", "confirm-time", "1999-01-01"), "nothing was confirmed")
+			e.enter("node confirm-time " + today)
 			restartAfter(0)
 			if found := holds(); len(found) > 0 {
 				e.Fatalf("the hold is back after a restart: %+v", found)
@@ -75,6 +76,6 @@ func TestDowntimeIsOneNoticeThatItsCommandEnds(t *testing.T) {
 
 		e.cluster.Nodes[2].Stop()
 		e.cluster.WaitReady()
-		testkit.WantIn(e.T, e.Printed(1, "node", "confirm-time"), "node0 has accepted", "node2 has not accepted", "did not respond")
+		testkit.WantIn(e.T, e.Printed(1, "node", "confirm-time", today), "node0 has accepted", "node2 has not accepted", "did not respond")
 	})
 }

@@ -23,7 +23,7 @@ func TestOnlyAConfirmationOfTheClustersTimeEndsItsHold(t *testing.T) {
 		w.leap(40 * 24 * time.Hour)
 
 		story.WantStatus(t, http.StatusBadRequest, leader.Do(http.MethodPost, confirm+"today", ""), "a malformed time")
-		testkit.WantIn(t, operator.Jeton("node", "confirm-time").Stdout, "node0 has not accepted", "40 days ahead")
+		testkit.WantIn(t, operator.Jeton("node", "confirm-time", time.Now().Format(time.DateOnly)).Stdout, "node0 has not accepted", "40 days ahead")
 		testkit.WantIn(t, operator.Jeton("status").Stdout, "warning: the nodes doubt the date", "node0, node1, node2")
 		w.upkeepRuns(leader)
 		testkit.WantIn(t, story.Must(t, leader, http.MethodGet, story.Credentials, "").Body, `"old"`)

@@ -38,7 +38,15 @@ func (r *Reachability) Observe(err error) {
 	}
 }
 
-// Fail records an error that the caller has not caused.
+// FailToConnect is Fail, but ignores errors that the content of a request can cause. A guard's report is critical, and
+// its callers belong to other teams.
+func (r *Reachability) FailToConnect(target *url.URL, err error) {
+	if causeOf(err) != client.CauseNoResponse {
+		r.Fail(target, err)
+	}
+}
+
+// Fail records the error of a request whose caller is still waiting.
 func (r *Reachability) Fail(target *url.URL, err error) {
 	previous := r.failure.Load()
 	r.failure.CompareAndSwap(previous, previous.after(target, err))

@@ -32,6 +32,11 @@ func TestOnlyALastingFailureIsReported(t *testing.T) {
 		defer testkit.Listen(t, target.Host).Close()
 		want(probeEvery+time.Second, "")
 
+		for range 2 {
+			r.FailToConnect(target, io.EOF)
+			want(time.Minute, "")
+		}
+
 		r.Fail(target, io.EOF)
 		want(time.Minute, "")
 		r.Fail(target, io.EOF)

@@ -21,10 +21,11 @@ func CheckWritePermission(path string) error {
 	return denial("write", path, unix.Faccessat(unix.AT_FDCWD, path, unix.W_OK, unix.AT_EACCESS))
 }
 
-// CheckOwned returns an error only if MkdirPrivate would lack the permission to set the directory's mode.
+// CheckOwned returns an error only if MkdirPrivate would lack the permission to set the directory's mode. If a different
+// user owns the directory, CheckOwned tries to set the mode that the directory already has.
 func CheckOwned(dir string) error {
 	info, err := os.Stat(dir)
-	if err == nil && ownerOf(info).uid != os.Geteuid() {
+	if err == nil && os.Geteuid() != 0 && ownerOf(info).uid != os.Geteuid() {
 		err = os.Chmod(dir, info.Mode()) // capabilities and some file systems allow it anyway
 	}
 	return denial("chmod", dir, errors.Unwrap(err))

@@ -43,17 +43,11 @@ func (r Report) refusals(name string, policies Policies) (all []reason.Refusal) 
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b *fsm.CallRow) int { return cmp.Compare(b.Last(), a.Last()) })
-	unnamed := map[string]int64{} // calls that may have lost their claim, by reason
 	for _, row := range rows {
 		_, k := row.Key()
 		var marked string
 		k.Reason, marked, _ = strings.Cut(k.Reason, " ")
 		caller := cmp.Or(k.Account, marked, claimedCaller(r.State, name, k))
-		var days [2]int64
-		row.AddTo(days[:], r.Now.UnixMilli())
-		if caller == "" && k.Fingerprint == "" {
-			unnamed[k.Reason] += sum(days[:])
-		}
 		needsRule := strings.Contains(k.Account, "/") && reason.RuleCanHelp(k.Reason) && k.Token != service.BoundToken
 		if caller == "" || needsRule && !policies(name).LacksRuleFor(service.Calls{Account: caller, Method: k.Method, Path: k.Path}) {
 			continue
@@ -64,14 +58,11 @@ func (r Report) refusals(name string, policies Policies) (all []reason.Refusal) 
 			i, all = len(all), append(all, reason.Refusal{Service: name, Reason: why, Unproven: unproven, LastSeen: row.Last()})
 		}
 		if refusal := &all[i]; refusal.LastSeen-row.Last() < reason.RecentTime.Milliseconds() {
+			var days [2]int64
+			row.AddTo(days[:], r.Now.UnixMilli())
 			refusal.Recent += sum(days[:])
 			refusal.Accounts = withName(refusal.Accounts, caller)
 			refusal.Calls = withName(refusal.Calls, strings.TrimSpace(k.Method+" "+k.Path))
-		}
-	}
-	for i := range all {
-		if all[i].Unproven {
-			all[i].Recent += unnamed[all[i].Reason]
 		}
 	}
 	return all

@@ -35,7 +35,7 @@ func TestAFullTableHidesNoRefusalOfAKnownCaller(t *testing.T) {
 			c.Count(orders, deleted("192.0.2.7", "shop/web", 200), noon)
 			s.flush(c)
 			summary := summaryOf(t, s, `{}`)
-			if r := summary.Refusals; len(r) != 1 || r[0].LastSeen != noon.UnixMilli() || !r[0].Unproven || r[0].Recent == 0 ||
+			if r := summary.Refusals; len(r) != 1 || r[0].LastSeen != noon.UnixMilli() || !r[0].Unproven || r[0].Recent > 1 ||
 				r[0].Reason != reason.UnknownCredential || fmt.Sprint(r[0].Accounts) != "[shop/web]" || summary.Services[0].Refused != 201 {
 				t.Errorf("the summary is %+v", summary)
 			}

@@ -16,16 +16,23 @@ import (
 
 func nodeConfirmTimeCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "confirm-time",
+		Use:   "confirm-time DATE",
 		Short: "End the hold after a clock jump or downtime",
-		Long: `Confirm that this machine's time is right. If the cluster's time is within five minutes
-of it, the members end their 24-hour hold. They then delete expired records permanently,
-so check the date first. The command exits with 1 unless all members accept the time.`,
-		Args: cobra.NoArgs,
+		Long: `Confirm that the cluster's time is right. The members then end their 24-hour hold, and
+delete expired records permanently. Take today's DATE from a calendar, and type it as
+YYYY-MM-DD. This machine must have that date, and the cluster's time within five minutes.
+
+The command exits with 1 unless all members accept the time.`,
+		Args: cobra.ExactArgs(1),
 	}
 	output := cli.OutputFlag(cmd.Flags())
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		result, err := c.API.ConfirmTime(ctx, time.Now())
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		// This machine may be a node, or share the nodes' time server.
+		now := time.Now()
+		if args[0] != now.Format(time.DateOnly) && args[0] != now.UTC().Format(time.DateOnly) {
+			return fmt.Errorf("%q is not the date on this machine, so nothing was confirmed; type today's date as YYYY-MM-DD, or correct the clocks", args[0])
+		}
+		result, err := c.API.ConfirmTime(ctx, now)
 		if err != nil {
 			return c.Explained(err)
 		}

@@ -108,7 +108,7 @@ func (p *proxy) fail(w http.ResponseWriter, r *http.Request, err error) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	p.reach.Fail(p.target(), err)
+	p.reach.FailToConnect(p.target(), err)
 	switch {
 	case errors.Is(err, forward.ErrOwnAddress): // a service's record may name it for the sake of a proxy in front
 		err = errors.New("the upstream is the guard's own address: give that of the service with --upstream")

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
+	"jeton/internal/system/localfile"
 	"jeton/node"
 	"jeton/node/settings"
 )
@@ -86,7 +87,7 @@ func nodeOptions(p *cli.Program, o startOptions) (node.Options, error) {
 	}
 	s, warnings, err := settings.Load(configDir, o.config.Settings, p.Environ)
 	if err != nil {
-		return node.Options{}, node.ExplainOwner(err, configDir)
+		return node.Options{}, localfile.ExplainOwner(err, configDir)
 	}
 	logger := p.ServerLogger(s.LoggerLevel, s.LoggerFormat)
 	for _, w := range slices.Concat(warnings, unreadSettings(p, o.config), unreadESHome(p, o.config)) {
