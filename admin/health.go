@@ -166,7 +166,7 @@ func (s *Service) judge(info NodesInfo) (h Health, ofCluster problem.Problem) {
 		h.Reason = strings.Join(slices.Concat([]string{ofCluster.Cause}, silent, problems), ". ")
 		return h, ofCluster
 	case len(wrong) > 0:
-		h.Status, h.Reason = "yellow", strings.Join(wrong, ". ")
+		h.Status, h.Reason = "yellow", strings.Join(slices.Compact(wrong), ". ")
 		return h, info.restartRisk(voters, answer)
 	case !known || o.FailureTolerance < (voters-1)/2: // the survey is older than the newest voter
 		ofCluster = problem.HealthUnknown.New("the leader has not surveyed the members since the last change", "")

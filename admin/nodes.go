@@ -158,7 +158,7 @@ func (s *Service) nodes(ctx context.Context) NodesInfo {
 		if n.Replica && n.late {
 			info.Warnings = append(info.Warnings, n.explainState().String())
 		}
-		info.Problems = append(info.Problems, reports[n.ID].allProblems(n.Name)...)
+		info.Problems = append(info.Problems, withoutSymptoms(reports[n.ID].allProblems(n.Name), overview.Slow[n.ID])...)
 	}
 	info.warn(settings.differences()...)
 	if slices.ContainsFunc(info.Nodes, func(n Node) bool { return n.Provider != nil }) {

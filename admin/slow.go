@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"jeton/cluster/peer"
 	"jeton/internal/problem"
@@ -26,7 +27,7 @@ func (info *NodesInfo) addSlowMembers(o peer.Overview, self string) {
 		n := &info.Nodes[i]
 		own, health := o.Slow[n.ID], o.Members[n.ID]
 		if own.Severity == problem.Critical { // the cluster is not green
-			info.Problems, n.Problem = append(info.Problems, own), cmp.Or(n.Problem, own.String())
+			info.Problems, n.Problem = append(info.Problems, own), strings.TrimSuffix(own.String()+". "+n.Problem, ". ")
 		} else {
 			info.warn(own)
 		}
@@ -34,11 +35,16 @@ func (info *NodesInfo) addSlowMembers(o peer.Overview, self string) {
 		case !recent:
 		case n.diagnosis.Is(problem.LeaderLink, problem.Unhealthy):
 			n.diagnosis = cmp.Or(own, ofLeader, n.diagnosis)
-			if n.State == StateCatchingUp && n.diagnosis == ofLeader {
+			if n.State == StateCatchingUp && (n.diagnosis == ofLeader || own.Is(problem.DescriptorsLow)) {
 				n.State = StateUnwell // its lag needs no finding of its own
 			}
 		case n.diagnosis.Is(problem.Unreachable):
 			n.diagnosis = cmp.Or(ofLink(n.ID), ofLink(self), n.diagnosis)
 		}
 	}
+}
+
+// withoutSymptoms leaves out a member's problems that its finding explains better.
+func withoutSymptoms(problems []problem.Problem, finding problem.Problem) []problem.Problem {
+	return slices.DeleteFunc(problems, func(p problem.Problem) bool { return finding.Is(problem.DescriptorsLow) && p.Is(problem.Unverified) })
 }

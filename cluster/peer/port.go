@@ -185,6 +185,7 @@ type acceptor struct {
 	peers      *peers      // nil: the members' protocols are not spoken
 	unproven   logthrottle.Throttle
 	forged     logthrottle.Throttle
+	failed     logthrottle.Throttle
 	ctx        context.Context // ends when the port is closed
 	cancel     context.CancelFunc
 	done       sync.WaitGroup
@@ -254,7 +255,9 @@ func (a *acceptor) accept() {
 			if errors.Is(err, net.ErrClosed) || a.ctx.Err() != nil {
 				return
 			}
-			a.log.Warn("cluster port: accept failed; trying again", "error", err)
+			if a.failed.Due(logthrottle.Own) {
+				a.log.Warn("cluster port: accept failed; trying again", "error", err)
+			}
 			time.Sleep(50 * time.Millisecond) // out of file descriptors, most likely
 			continue
 		}

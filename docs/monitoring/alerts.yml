@@ -194,6 +194,17 @@ groups:
             Its callers get 503. Read the guard's log.
           runbook_url: docs/operate/runbooks.md#jetonguardnotready
 
+      - alert: JetonGuardUpstreamFailing
+        expr: jeton_guard_upstream_failing == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The guard {{ $labels.instance }} cannot reach its service"
+          description: >-
+            Its callers get 502. "jeton status" names the cause.
+          runbook_url: docs/operate/runbooks.md#jetonguardupstreamfailing
+
       - alert: JetonGuardDelaysRevocations
         expr: increase(jeton_guard_delays_total[15m]) > 0
         for: 1m

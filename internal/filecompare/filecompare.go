@@ -102,7 +102,7 @@ func compare(answers fanout.Responses[Digests]) (r Result) {
 		}
 		for _, file := range []string{Tokens, Users, UserRoles, Roles} {
 			if slices.Contains(d.Unreadable, file) {
-				r.unreadable = append(r.unreadable, problem.FileUnreadable.At(node, incomplete+node+" cannot read "+file, "its log says why"))
+				r.unreadable = append(r.unreadable, problem.FileUnreadable.At(node, incomplete+node+" cannot read "+file, "check the owner and the mode of that file in the config directory, because its entries do not work after a restart; the node's log has the error"))
 			} else {
 				byFile[file] = append(byFile[file], nodeFile{node, d.Files[file]})
 			}
@@ -203,7 +203,7 @@ func (r Result) invalidFiles(account string) (problems []problem.Problem) {
 	for _, f := range r.invalid {
 		if account == "" || f.file == Tokens {
 			problems = append(problems, problem.FileInvalid.At(f.node, "at "+f.node+", "+f.description,
-				"correct the file, because invalid entries do not work; the node's log has the details"))
+				"correct the file, because invalid entries do not work; an editor may have wrapped or indented lines, and the node's log has the details"))
 		}
 	}
 	return problems

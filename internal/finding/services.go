@@ -165,7 +165,7 @@ func (a *assessment) checkServices() {
 	if all := names[NoGuard]; all != nil {
 		a.add(Finding{Code: guardStopped, Severity: Warning, state: NoGuard, Services: all, Page: "services",
 			Title:  subject(all, "has", "have") + " no guard",
-			Cause:  "services with tls: auto, whose callers accept only a guard, but that have no connected guard: " + SomeOf(all),
+			Cause:  "no guard is connected for these services, whose callers need a guard because of tls: auto: " + SomeOf(all),
 			Remedy: "start 'jeton guard' with --tls auto, or delete a service that is no longer needed"})
 	}
 	a.reportUnprotected(names)

@@ -62,7 +62,7 @@ func (a *assessment) aboutUnreached(u fleet.Unreached) Finding {
 		f.Remedy = fmt.Sprintf("unless a load balancer on its machine forwards the calls, restart the guard with --listen 0.0.0.0:%d", u.GuardPort)
 	case u.GuardPort != 0:
 		f.Cause += fmt.Sprint("; its guard listens on port ", u.GuardPort)
-		f.Remedy = "unless the url's port is forwarded to that port, correct it with 'jeton service update --service-url'"
+		f.Remedy = "unless the url's port is forwarded to that port, correct it with 'jeton service update " + u.Service + " --service-url URL'"
 	default:
 		f.Remedy = "check that its guard or gateway runs at that url, and that no firewall blocks the calls"
 	}

@@ -80,6 +80,9 @@ func stories() []story {
 		{"one call failed, and none followed", "JetonProxyPortFailing", []string{`jeton_proxy_port_failing{instance="web-1", service="shop/orders"} 0 1x20`, `jeton_proxy_requests_total{instance="web-1", service="shop/orders", result="service_unreachable"} 0 1x20`}, 8 * m, nil},
 		{"a proxy starts", "JetonProxyPortNotReady", []string{`jeton_proxy_port_ready{instance="web-1", job="proxies", service="shop/orders"} 0 1x9`}, 3 * m, nil},
 
+		{"a service is down", "JetonGuardUpstreamFailing", []string{`jeton_guard_upstream_failing{instance="web-1", job="guards"} 0 1x9`}, 4 * m, []string{`{instance="web-1", job="guards"}`}},
+		{"a service restarts", "JetonGuardUpstreamFailing", []string{`jeton_guard_upstream_failing{instance="web-1", job="guards"} 0 1 0x9`}, 4 * m, nil},
+
 		{"a guard reaches no node", "JetonGuardNotReady", []string{`jeton_guard_ready{instance="web-1", job="guards"} 1x2 0x9`, `jeton_guard_ready{instance="web-2", job="guards"} 1x12`}, 6 * m, []string{`{instance="web-1", job="guards"}`}},
 		{"a guard starts", "JetonGuardNotReady", []string{`jeton_guard_ready{instance="web-1", job="guards"} 0 1x9`}, 3 * m, nil},
 

@@ -30,7 +30,7 @@ func allCommands(cmd *cobra.Command) []*cobra.Command {
 }
 
 // placeholders has every word that may stand for a value in the help, so that one idea has one word.
-var placeholders = strings.Fields(`ACCOUNT ADDRESS APPLICATION AUDIENCE CIDR COMMAND DIRECTORY DURATION FILE GROUP HEADER ID
+var placeholders = strings.Fields(`ACCOUNT ADDRESS APPLICATION AUDIENCE CIDR COMMAND DATE DIRECTORY DURATION FILE GROUP HEADER ID
 	KEY LEVEL METHOD MODE NAME NAMESPACE NUMBER PASSWORD PATH PATTERN PLATFORM PORT PRIVILEGE REQUIREMENT ROLE SCHEME SERVICE
 	TEXT TIME TOKEN URL VALUE`)
 

@@ -3,6 +3,7 @@
 package guards_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -13,7 +14,17 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
+// useTokenNearItsEnd uses a new token five minutes before it expires. Uses are recorded by the hour, so it waits for one to begin.
+func (e *estate) useTokenNearItsEnd() {
+	wait := time.Until(time.Now().Add(72*time.Minute).Truncate(time.Hour)).Truncate(time.Minute) + time.Minute
+	e.enter(fmt.Sprintf("token create shop/web/short --expires %.0fm", wait.Minutes()+5))
+	time.Sleep(wait)
+	e.call("/", 200)
+	time.Sleep(time.Minute) // the upkeep records the use
+}
+
 func TestAShortLivedTokenExpiresSoonOnlyIfItIsUsedNearItsEnd(t *testing.T) {
+	testkit.OnlyIn(t, testkit.Slow)
 	tell(t, 1, func(s *site) {
 		e, n := newEstate(s), s.cluster.Nodes[0]
 		wantDue := func(want int) {
@@ -31,19 +42,17 @@ func TestAShortLivedTokenExpiresSoonOnlyIfItIsUsedNearItsEnd(t *testing.T) {
 		}
 		e.enter("token create shop/web/job --expires 4h")
 		e.call("/", 200)
-		e.enter("token create shop/web/brief --expires 70m")
 		wantDue(0)
 		testkit.WantIn(e.T, e.Printed(0, "token", "list", "--expiring", "7d"), "shop/web/job")
 
-		time.Sleep(time.Hour) // uses are recorded by the hour
-		e.call("/", 200)
+		e.useTokenNearItsEnd()
 		wantDue(1)
 	})
 }
 
 func TestDowntimeIsOneNoticeThatItsCommandEnds(t *testing.T) {
 	tell(t, 3, func(s *site) {
-		e, today := newEstate(s), time.Now().UTC().Format(time.DateOnly)
+		e, today := newEstate(s), func() string { return time.Now().Format(time.DateOnly) }
 		restartAfter := func(downtime time.Duration) {
 			for _, n := range e.cluster.Nodes {
 				n.Stop()
@@ -65,9 +74,9 @@ func TestDowntimeIsOneNoticeThatItsCommandEnds(t *testing.T) {
 				e.Fatalf("want one notice for the cluster: %+v", found)
 			}
 			e.wantWell()
-			testkit.WantIn(e.T, e.as("watcher").Printed(1, "node", "confirm-time", today), "manage")
+			testkit.WantIn(e.T, e.as("watcher").Printed(1, "node", "confirm-time", today()), "manage")
 			testkit.WantIn(e.T, e.Printed(1, "node", "confirm-time", "1999-01-01"), "nothing was confirmed")
-			e.enter("node confirm-time " + today)
+			e.enter("node confirm-time " + today())
 			restartAfter(0)
 			if found := holds(); len(found) > 0 {
 				e.Fatalf("the hold is back after a restart: %+v", found)
@@ -76,6 +85,6 @@ func TestDowntimeIsOneNoticeThatItsCommandEnds(t *testing.T) {
 
 		e.cluster.Nodes[2].Stop()
 		e.cluster.WaitReady()
-		testkit.WantIn(e.T, e.Printed(1, "node", "confirm-time", today), "node0 has accepted", "node2 has not accepted", "did not respond")
+		testkit.WantIn(e.T, e.Printed(1, "node", "confirm-time", today()), "node0 has accepted", "node2 has not accepted", "did not respond")
 	})
 }

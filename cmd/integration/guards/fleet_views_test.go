@@ -111,13 +111,8 @@ var brokenEstates = []brokenEstate{
 		advice: "a new secret", fades: true,
 	},
 	{
-		name: "a token expires soon",
-		damage: func(e *estate) {
-			e.enter("token create shop/web/short --expires 20m")
-			time.Sleep(15 * time.Minute)
-			e.call("/", 200)
-			time.Sleep(time.Minute) // the upkeep records the use
-		},
+		name:     "a token expires soon",
+		damage:   (*estate).useTokenNearItsEnd,
 		severity: finding.Warning, title: "tokens expire soon", state: finding.Enforced,
 		advice: "rotate", repair: typing("token rotate shop/web/short --expires 90d --grace 0"),
 	},

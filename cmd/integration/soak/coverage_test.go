@@ -105,6 +105,7 @@ var excused = map[string]string{
 	"it edits a node's files like the drawn commands, and the tests of filetools have the rest": "jeton reset-password, jeton users passwd, jeton users roles",
 	"the model has no privileges, so only the conformance stories have it":                      "put_application_privilege, delete_application_privilege, runas",
 	"it concerns only how a node joins, which the stories of formation and membership show":     "admit_seeded_member, delete_join_token",
+	"it only ends a hold on deleting expired records, which the stories of clocks show":         "jeton node confirm-time",
 	"it is never in a log; the estate draws jeton node recover":                                 "recover_cluster",
 	"it needs a majority of wrong clocks, after which the manual promises no expiry":            "rewind_times",
 	"only the first release has issued it":                                                      "unbound",

@@ -148,7 +148,7 @@ func (f *Follower) note(err error) {
 	}
 	f.failure = failure
 	if err != nil {
-		f.log.Error("file cannot be read; its previous content stays in effect", "error", err)
+		f.log.Error("file cannot be read; its previous content stays in effect until a restart, after which it counts as empty", "error", err)
 	} else {
 		f.log.Info("file can be read again")
 	}

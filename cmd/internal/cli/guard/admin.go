@@ -17,7 +17,8 @@ func (g *process) adminHandler() http.Handler {
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
 		s, number := g.guard.Status(), map[bool]int{true: 1}
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
-		fmt.Fprintf(w, metrics, number[g.unready() == nil], number[s.Lease], s.Cached, s.Open, s.Local, s.Asked, s.Refused, s.Failed, s.Revoked, s.Dropped)
+		fmt.Fprintf(w, metrics, number[g.unready() == nil], number[s.Lease], s.Cached, s.Open, s.Local, s.Asked, s.Refused, s.Failed, s.Revoked, s.Dropped,
+			number[g.proxy.reach.Cause(g.proxy.target()) != ""])
 		if s.Outage > 0 {
 			fmt.Fprintf(w, outageMetric, g.service, s.Outage.Seconds())
 		}
@@ -61,4 +62,7 @@ jeton_guard_requests_total{result="failed"} %d
 # TYPE jeton_guard_aborted_requests_total counter
 jeton_guard_aborted_requests_total{reason="revoked"} %d
 jeton_guard_aborted_requests_total{reason="unconfirmed"} %d
+# HELP jeton_guard_upstream_failing Whether the guard has been unable to connect to its service for ten seconds.
+# TYPE jeton_guard_upstream_failing gauge
+jeton_guard_upstream_failing %d
 `
