@@ -12,7 +12,7 @@ const (
 	window = 15 * time.Second
 	// GoneAfter is how long a member must not respond before it is only unreachable, and no longer slow.
 	GoneAfter = 10 * time.Second
-	// lateBy is how much longer than a member's quickest response a late response takes. TCP needs 200 ms to
+	// lateBy is how much longer than a member's quick responses a late response takes. TCP needs 200 ms to
 	// resend a lost packet.
 	lateBy = 150 * time.Millisecond
 	// busyFactor scales Poll.Busy, because a poll waits for a processor several times.
@@ -59,16 +59,31 @@ func (h *history) add(p Poll) {
 	}
 }
 
-// late returns the polls that took far longer than the member's quickest response. So distance makes no poll late,
-// and neither does a stopped process, which refuses at once.
-func (h *history) late() []Poll {
-	quickest := h.latest.Took
-	for _, p := range h.polls {
-		if !p.Failed {
-			quickest = min(quickest, p.Took)
+// late returns the polls that took far longer than both an earlier and a later response. So distance makes no poll late,
+// even if it changes. A failed poll needs no later response, and the refusal of a stopped process is too quick to count.
+func (h *history) late() (late []Poll) {
+	quickest := func(before time.Duration, p Poll) time.Duration {
+		if p.Failed {
+			return before
 		}
+		return min(before, p.Took)
 	}
-	return slices.DeleteFunc(slices.Clone(h.polls), func(p Poll) bool { return p.Took <= quickest+lateBy+busyFactor*p.Busy })
+	later, best := make([]time.Duration, len(h.polls)), window
+	for i, p := range slices.Backward(h.polls) {
+		later[i], best = best, quickest(best, p)
+	}
+	earlier := window
+	for i, p := range h.polls {
+		usual := max(earlier, later[i])
+		if p.Failed {
+			usual = best
+		}
+		if p.Took > usual+lateBy+busyFactor*p.Busy {
+			late = append(late, p)
+		}
+		earlier = quickest(earlier, p)
+	}
+	return late
 }
 
 // lagged returns for how long the member has lagged, unless its load, its disk or an outage explains that.

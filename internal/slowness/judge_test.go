@@ -78,16 +78,17 @@ func TestTheRightMemberIsNamedSoonAndSteadily(t *testing.T) {
 		faults faults
 		want   string
 	}{
-		"a slow disk":                   {faults{"b": writesIn(time.Second)}, "b:disk_slow"},
-		"two slow disks":                {faults{"ab": writesIn(time.Second)}, "a:disk_slow b:disk_slow"},
-		"a disk below the floor":        {faults{"b": writesIn(200 * ms)}, ""},
-		"equally slow disks":            {faults{"abcxyz": writesIn(time.Second)}, ""},
-		"peers of an earlier release":   {faults{"a": writesIn(time.Second), "bc": writesIn(0)}, ""},
-		"a lossy follower":              {faults{"b": lossy}, "b:node_slow"},
-		"a lossy leader":                {faults{"bcxyz": lossy}, "a:leader_slow"},
-		"replicas behind one bad link":  {faults{"xyz": lossy}, "x:node_slow y:node_slow z:node_slow"},
-		"a flapping link":               {faults{"b": during(4, 12, timesOut)}, "b:node_slow"},
-		"one long pause":                {faults{"b": during(16, 1000, timesOut)}, ""},
+		"a slow disk":                  {faults{"b": writesIn(time.Second)}, "b:disk_slow"},
+		"two slow disks":               {faults{"ab": writesIn(time.Second)}, "a:disk_slow b:disk_slow"},
+		"a disk below the floor":       {faults{"b": writesIn(200 * ms)}, ""},
+		"equally slow disks":           {faults{"abcxyz": writesIn(time.Second)}, ""},
+		"peers of an earlier release":  {faults{"a": writesIn(time.Second), "bc": writesIn(0)}, ""},
+		"a lossy follower":             {faults{"b": lossy}, "b:node_slow"},
+		"a lossy leader":               {faults{"bcxyz": lossy}, "a:leader_slow"},
+		"replicas behind one bad link": {faults{"xyz": lossy}, "x:node_slow y:node_slow z:node_slow"},
+		"a flapping link":              {faults{"b": during(4, 12, timesOut)}, "b:node_slow"},
+		"one long pause":               {faults{"b": during(16, 1000, timesOut)}, ""},
+		"a route that becomes longer, and shorter again": {faults{"x": during(60, 1000, func(p *Poll, _ int) { p.Took += 300 * ms })}, ""},
 		"a dead member":                 {faults{"b": timesOut}, ""},
 		"a lossy and a dead follower":   {faults{"b": lossy, "c": timesOut}, "b:node_slow"},
 		"an overloaded member":          {faults{"b": func(p *Poll, n int) { lossy(p, n); p.Lags, p.Busy = true, 60*ms }}, ""},
@@ -122,18 +123,6 @@ func TestRandomLossAtTheLeaderLeavesNoFollowerBlamed(t *testing.T) {
 		rounds := play(map[string]behaviour{"bcxyz": func(p *Poll, _ int) { lossy(p, chance.IntN(2)) }}, time.Minute)
 		if got := slices.Compact(rounds); fmt.Sprint(got) != "[ a:leader_slow]" {
 			t.Errorf("seed %d: %q", seed, got)
-		}
-	}
-}
-
-func TestADistantMemberIsNotSlow(t *testing.T) {
-	j, members := NewJudge(nil), []Member{{ID: "a", Leader: true, Voter: true}, {ID: "b", Voter: true}, {ID: "x"}}
-	for now := pollEvery; now < time.Minute; now += pollEvery {
-		for id, took := range map[string]time.Duration{"a": 0, "b": ms, "x": 300 * ms} {
-			j.Add(id, Poll{At: now, Took: took})
-		}
-		if found := j.Findings(now, members); len(found) > 0 {
-			t.Fatal(found)
 		}
 	}
 }

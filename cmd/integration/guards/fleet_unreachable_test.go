@@ -74,10 +74,13 @@ var unreachableEstates = []brokenEstate{
 	{
 		name: "the service behind the guard is down",
 		damage: func(e *estate) {
-			e.replaceGuard("8000", "http://127.0.0.1:8080")
+			e.entrance.Stop()
+			e.entrance = e.start(orders, "guard", orders, "--listen", "8000", "--upstream", "http://127.0.0.1:8080", "--admin-listen", "8001")
 			e.failThrough(e.entrance)
 			time.Sleep(reason.RecentTime)
 			testkit.WantIn(e.T, e.finding("the guard of shop/orders"), "the connection is refused")
+			_, metrics := e.read(e.browser.Get("http://127.0.0.1:8001/metrics"))
+			testkit.WantIn(e.T, metrics, "jeton_guard_upstream_failing 1")
 		},
 		severity: finding.Critical, title: "a guard of shop/orders cannot reach its service", state: finding.Degraded,
 		advice: "start the service", repair: func(e *estate) {
