@@ -62,12 +62,6 @@ func (h *history) add(p Poll) {
 // late returns the polls that took far longer than both an earlier and a later response. So distance makes no poll late,
 // even if it changes. A failed poll needs no later response, and the refusal of a stopped process is too quick to count.
 func (h *history) late() (late []Poll) {
-	quickest := func(before time.Duration, p Poll) time.Duration {
-		if p.Failed {
-			return before
-		}
-		return min(before, p.Took)
-	}
 	later, best := make([]time.Duration, len(h.polls)), window
 	for i, p := range slices.Backward(h.polls) {
 		later[i], best = best, quickest(best, p)
@@ -78,12 +72,34 @@ func (h *history) late() (late []Poll) {
 		if p.Failed {
 			usual = best
 		}
-		if p.Took > usual+lateBy+busyFactor*p.Busy {
+		if p.exceeds(usual) {
 			late = append(late, p)
 		}
 		earlier = quickest(earlier, p)
 	}
 	return late
+}
+
+// perhapsLate counts the polls that are late, or will be if a quick response follows.
+func (h *history) perhapsLate() (n int) {
+	earlier := window
+	for _, p := range h.polls {
+		if p.exceeds(earlier) {
+			n++
+		}
+		earlier = quickest(earlier, p)
+	}
+	return max(n, len(h.late()))
+}
+
+func (p Poll) exceeds(usual time.Duration) bool { return p.Took > usual+lateBy+busyFactor*p.Busy }
+
+// quickest returns the shorter of a time and that of a response.
+func quickest(d time.Duration, p Poll) time.Duration {
+	if p.Failed {
+		return d
+	}
+	return min(d, p.Took)
 }
 
 // lagged returns for how long the member has lagged, unless its load, its disk or an outage explains that.

@@ -116,7 +116,7 @@ func (j *Judge) judgeLinks(leader Member, followers []Member) {
 	for _, m := range followers {
 		h, peers := j.of(m.ID), otherVoters(followers, m)
 		late := h.late()
-		alike := where(peers, func(peer Member) bool { return lateFactor*len(j.of(peer.ID).late()) >= len(late) })
+		alike := where(peers, func(peer Member) bool { return lateFactor*j.of(peer.ID).perhapsLate() >= len(late) })
 		repeatedly := where(alike, func(peer Member) bool { return len(j.of(peer.ID).late()) > maxMissed })
 		switch {
 		case len(late) < max(minLate, len(h.polls)/lateShare):

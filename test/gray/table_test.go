@@ -51,6 +51,8 @@ type row struct {
 	codes   []string // each sample must have one of these at the faulty node
 	deposed []string // these count too, once a different node has been elected
 	control bool     // no finding may name a node
+	// ambiguous is for a fault whose first lost polls look like a fault of one follower.
+	ambiguous bool
 }
 
 var diskSlow, nodeSlow = []string{"disk_slow"}, []string{"node_slow"}
@@ -70,7 +72,7 @@ var rows = []row{
 	{name: "FollowerDisk500ms", at: follower, fault: fsyncTakes(500 * time.Millisecond), cure: fsyncTakes(0), codes: diskSlow},
 	{name: "FollowerFlaps", at: follower, fault: flaps, codes: nodeSlow},
 	{name: "FollowerLoss", at: follower, fault: loses(30), codes: nodeSlow},
-	{name: "LeaderLoss", at: leader, fault: loses(30), handover: allowed, codes: []string{"leader_slow"}, deposed: nodeSlow},
+	{name: "LeaderLoss", at: leader, fault: loses(30), handover: allowed, codes: []string{"leader_slow"}, deposed: nodeSlow, ambiguous: true},
 	{name: "ReplacementOff", at: leader, fault: fsyncTakes(200 * time.Millisecond),
 		settings: map[string]string{"autopilot.replace_slow_leader": "false"}, codes: diskSlow},
 

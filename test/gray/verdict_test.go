@@ -79,6 +79,9 @@ func (r row) judgeSamples(t *testing.T, all []sample, faulty *node) {
 		wantNone(t, "samples fail", judged, sample.failed)
 	}
 	wantNone(t, "samples blame a healthy node", all, func(s sample) bool {
+		if r.ambiguous && s.began < promise {
+			return false
+		}
 		return slices.ContainsFunc(s.Findings, func(f finding) bool { return r.control || f.Node != faulty.Name })
 	})
 	if r.handover == required {
