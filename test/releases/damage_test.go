@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"os"
 	"testing"
+
+	"jeton/fsm"
 )
 
 // emptyLog stops the node, and truncates its Raft log.
@@ -51,10 +53,16 @@ func TestThisBuildAndTheLatestReleaseRepairEachOthersNodes(t *testing.T) {
 	for _, n := range nodes {
 		n.wantStatus(http.StatusOK, "a token from before the repairs", token)
 	}
-	nodes[0].command(old, "node", "verify")
 	for _, n := range nodes {
 		n.process.ForgetLog() // each leader has logged the damage too
 	}
+	// Releases of different levels do not compare their states.
+	for _, n := range []*node{nodes[0], nodes[2]} {
+		n.stop()
+		n.start(next)
+	}
+	nodes[0].until("is at the level of this build", func() bool { return nodes[0].clusterLevel() == fsm.Level })
+	nodes[0].command(old, "node", "verify")
 }
 
 func TestThisBuildAndTheLatestReleaseReportEachOthersProblems(t *testing.T) {

@@ -70,7 +70,9 @@ func wantUpgradeSinceSixthRelease(t *testing.T, old string, oldLevel int) {
 		s.wantCounted(writer)
 		if oldLevel >= fsm.RootsLevel {
 			wantSameRoot(old, writer, nodes)
-			writer.command(old, "node", "verify")
+			if writer.clusterLevel() == fsm.Level { // releases of different levels do not compare their states
+				writer.command(old, "node", "verify")
+			}
 		}
 	}
 	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) {
