@@ -22,6 +22,9 @@ const promised = 15 * time.Second
 func halfBroken(t *testing.T, story func(tm *team, leader *member)) {
 	t.Helper()
 	t.Parallel()
+	if testkit.RealTime {
+		t.Skip("the race detector is on, so its waits would really take minutes or hours")
+	}
 	testkit.Virtual(t, func(t *testing.T) {
 		tm := newTeam(t, 3, func(timing *Timing) { *timing = Timing{Stabilization: time.Second} })
 		defer tm.repairAll()
