@@ -4,10 +4,8 @@ package main
 
 import (
 	"bufio"
-	"bytes"
 	"crypto/tls"
 	"encoding/base64"
-	"encoding/binary"
 	"fmt"
 	"io"
 	"net"
@@ -72,36 +70,3 @@ func request(method, path, authorization string) []byte {
 }
 
 var asElastic = "Basic " + base64.StdEncoding.EncodeToString([]byte("elastic:"+password))
-
-// etcdClient puts a value of 200 bytes under a new key, through gRPC on an HTTP/2 connection
-// of its own.
-func etcdClient(url string) (client, error) {
-	transport := &http.Transport{Protocols: new(http.Protocols)}
-	transport.Protocols.SetUnencryptedHTTP2(true)
-	value := bytes.Repeat([]byte("v"), 200)
-	return client{close: transport.CloseIdleConnections, do: func() error {
-		key := randomName()
-		// etcdserverpb.PutRequest: field 1 is the key, field 2 the value.
-		message := append([]byte{1<<3 | 2, byte(len(key))}, key...)
-		message = binary.AppendUvarint(append(message, 2<<3|2), uint64(len(value)))
-		message = append(message, value...)
-		frame := binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message)))
-		r, err := http.NewRequest(http.MethodPost, url+"/etcdserverpb.KV/Put", bytes.NewReader(append(frame, message...)))
-		if err != nil {
-			return err
-		}
-		r.Header = http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}}
-		res, err := transport.RoundTrip(r)
-		if err != nil {
-			return err
-		}
-		defer res.Body.Close()
-		if _, err := io.Copy(io.Discard, res.Body); err != nil {
-			return err
-		}
-		if status := res.Trailer.Get("Grpc-Status"); status != "0" {
-			return fmt.Errorf("etcd: gRPC status %q %s%s", status, res.Trailer.Get("Grpc-Message"), res.Header.Get("Grpc-Message"))
-		}
-		return nil
-	}}, nil
-}

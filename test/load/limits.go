@@ -9,8 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -183,38 +181,4 @@ func startBareRaft(dir string, n int) (*processes, error) {
 		}
 	}
 	return p, nil
-}
-
-// startEtcd starts the program given with -etcd. The leader comes first.
-func startEtcd(dir string, n int) (*processes, error) {
-	p := new(processes)
-	var peers, members []string
-	for i := range n {
-		peers = append(peers, "http://"+freeAddress())
-		members = append(members, fmt.Sprintf("node%d=%s", i, peers[i]))
-	}
-	for i := range n {
-		url, data := "http://"+freeAddress(), filepath.Join(dir, fmt.Sprintf("etcd%d", i))
-		err := p.run(url, data+".log", *etcd, "--name", fmt.Sprintf("node%d", i), "--data-dir", data, "--log-level", "error",
-			"--listen-client-urls", url, "--advertise-client-urls", url, "--listen-peer-urls", peers[i], "--initial-advertise-peer-urls", peers[i],
-			"--initial-cluster", strings.Join(members, ","), "--quota-backend-bytes", "8589934592")
-		if err != nil {
-			return nil, err
-		}
-	}
-	if _, err := firstThatWorks(p, etcdPut); err != nil {
-		return nil, err
-	}
-	leader, err := etcdLeader(p)
-	if err != nil {
-		return nil, err
-	}
-	return &processes{
-		urls: slices.Concat(p.urls[leader:], p.urls[:leader]),
-		pids: slices.Concat(p.pids[leader:], p.pids[:leader]),
-	}, nil
-}
-
-func etcdPut(url string) func() (client, error) {
-	return func() (client, error) { return etcdClient(url) }
 }

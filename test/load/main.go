@@ -152,9 +152,15 @@ func measureCluster(dir string) error {
 	if err != nil {
 		return err
 	}
-	var other *processes
+	var others rivals
 	if *etcd != "" {
-		if other, err = startEtcd(dir, *nodes); err != nil {
+		if others.etcd, err = startEtcd(dir, *nodes); err != nil {
+			return err
+		}
+	}
+	if *baseline != "" && (wanted("authenticate") || wanted("create")) {
+		defer others.stopBaseline()
+		if err := others.startBaseline(filepath.Join(dir, "baseline")); err != nil {
 			return err
 		}
 	}
@@ -162,11 +168,11 @@ func measureCluster(dir string) error {
 		name    string
 		measure func() error
 	}{
-		{"idle", func() error { return measureIdle(c, other) }},
+		{"idle", func() error { return measureIdle(c, others.etcd) }},
 		{"compare", func() error { return measureComparisons(c, busy) }},
 		{"flood", func() error { return measureFlood(c, empty, busy) }},
-		{"authenticate", func() error { return measureAuthentications(c, empty, tokens) }},
-		{"create", func() error { return measureWrites(c, other, dir) }},
+		{"authenticate", func() error { return measureAuthentications(c, empty, others, tokens) }},
+		{"create", func() error { return measureWrites(c, others, dir) }},
 		{"snapshot", func() error { return measureSnapshots(c) }},
 		{"failover", func() error { return measureFailover(c, tokens[0]) }},
 	} {

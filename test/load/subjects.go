@@ -9,8 +9,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"os"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -46,22 +48,81 @@ func revocations(url string) func() (client, error) {
 	return requests(url, func(int64) []byte { return request(http.MethodPut, userPath+"/_disable", asElastic) })
 }
 
-// measureAuthentications compares GET /_security/_authenticate with an empty handler. The aims for
-// checking a token are those of measureGateways.
-func measureAuthentications(c *cluster, empty *processes, tokens []string) error {
+// rivals are the other clusters that authentications and creates are compared with. Each may be nil.
+type rivals struct {
+	etcd     *processes
+	baseline *cluster
+	tokens   []string // of the baseline
+}
+
+// startBaseline starts a cluster of the baseline release, with as many tokens as the measured cluster. Comparing
+// only with the latest release would hide a loss that comes in small steps.
+func (r *rivals) startBaseline(dir string) (err error) {
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return err
+	}
+	r.baseline = newCluster(dir, *nodes)
+	r.baseline.program = released(*baseline).jeton
+	if err := r.baseline.start(); err != nil {
+		return err
+	}
+	r.tokens, err = r.baseline.newTokens(*fill, func(int) string { return tokenPath })
+	return err
+}
+
+func (r *rivals) stopBaseline() {
+	if r.baseline != nil {
+		r.baseline.stop(syscall.SIGKILL)
+	}
+}
+
+// ofBaseline is the share of the baseline release's rate that must remain. Two clusters of one program differ by
+// a few percent.
+const ofBaseline = 0.95
+
+// measureAuthentications compares GET /_security/_authenticate with an empty handler, and with the rivals.
+func measureAuthentications(c *cluster, empty *processes, others rivals, tokens []string) error {
 	leader, follower, err := c.roles()
 	if err != nil {
 		return err
 	}
-	fmt.Printf("\nauthenticate with %d tokens in turn:", len(tokens))
 	limit := newSubject("limit: an empty handler", nil, empty.pids, authentications(empty.urls[0], tokens))
-	return compare(limit,
-		newSubject("authenticate, leader", limit, c.pids(), authentications(leader.url, tokens)),
-		newSubject("authenticate, follower", limit, c.pids(), authentications(follower.url, tokens)))
+	local := newSubject("authenticate, follower", limit, c.pids(), authentications(follower.url, tokens))
+	reads := []*subject{limit, newSubject("authenticate, leader", limit, c.pids(), authentications(leader.url, tokens)), local}
+	var before, read *subject
+	if old := others.baseline; old != nil {
+		_, follower, err := old.roles()
+		if err != nil {
+			return err
+		}
+		before = newSubject(released(*baseline).name+": authenticate, follower", limit, old.pids(), authentications(follower.url, others.tokens))
+		reads = append(reads, before)
+	}
+	if etcd := others.etcd; etcd != nil {
+		read = newSubject("etcd: local read, follower", limit, etcd.pids, nil)
+		if read.dial, err = etcdReads(etcd.urls[1%len(etcd.urls)], len(tokens)); err != nil {
+			return err
+		}
+		reads = append(reads, read)
+	}
+	fmt.Printf("\nauthenticate with %d tokens in turn:", len(tokens))
+	if err := compare(reads...); err != nil {
+		return err
+	}
+	for _, n := range *clients {
+		atLeast(0.7, local.ratio(limit, n), "authenticate at a follower / an empty handler, clients: %d", n)
+		if before != nil {
+			atLeast(ofBaseline, local.ratio(before, n), "  authenticate / the baseline release")
+		}
+		if read != nil {
+			atLeast(1.1, local.ratio(read, n), "  authenticate / etcd's local read")
+		}
+	}
+	return nil
 }
 
-// measureWrites compares changes with bare Raft and, unless it is nil, etcd.
-func measureWrites(c *cluster, etcd *processes, dir string) error {
+// measureWrites compares changes with bare Raft and the rivals.
+func measureWrites(c *cluster, others rivals, dir string) error {
 	bare, err := startBareRaft(dir, len(c.nodes))
 	if err != nil {
 		return err
@@ -87,8 +148,16 @@ func measureWrites(c *cluster, etcd *processes, dir string) error {
 		limit, create, forwarded,
 		newSubject("revoke (disable a user), leader", limit, c.pids(), revocations(leader.url)),
 	}
-	var put *subject
-	if etcd != nil {
+	var before, put *subject
+	if old := others.baseline; old != nil {
+		leader, _, err := old.roles()
+		if err != nil {
+			return err
+		}
+		before = newSubject(released(*baseline).name+": create, leader", limit, old.pids(), creates(leader.url))
+		writes = append(writes, before)
+	}
+	if etcd := others.etcd; etcd != nil {
 		put = newSubject("etcd: put, leader", limit, etcd.pids, etcdPut(etcd.urls[0]))
 		writes = append(writes, put, newSubject("etcd: put, follower", limit, etcd.pids, etcdPut(etcd.urls[1%len(etcd.urls)])))
 	}
@@ -97,7 +166,10 @@ func measureWrites(c *cluster, etcd *processes, dir string) error {
 	}
 	for _, n := range *clients {
 		atLeast(0.9, create.ratio(limit, n), "create / bare Raft, clients: %d", n)
-		if put != nil && n >= 16 {
+		if before != nil {
+			atLeast(ofBaseline, create.ratio(before, n), "  create / the baseline release")
+		}
+		if put != nil {
 			atLeast(1, create.ratio(put, n), "  create / etcd's put")
 		}
 		if follower != leader {
@@ -142,30 +214,6 @@ func firstThatWorks(p *processes, dial func(url string) func() (client, error)) 
 		}
 	}
 	return nil, err
-}
-
-// etcdLeader returns which process leads.
-func etcdLeader(p *processes) (int, error) {
-	for i, url := range p.urls {
-		var status struct {
-			Leader string
-			Header struct {
-				MemberID string `json:"member_id"`
-			}
-		}
-		res, err := http.Post(url+"/v3/maintenance/status", "application/json", http.NoBody)
-		if err == nil {
-			err = json.NewDecoder(res.Body).Decode(&status)
-			_ = res.Body.Close()
-		}
-		if err != nil {
-			return 0, fmt.Errorf("ask etcd for its leader: %w", err)
-		}
-		if status.Leader == status.Header.MemberID {
-			return i, nil
-		}
-	}
-	return 0, fmt.Errorf("etcd has no leader")
 }
 
 func (c *cluster) pids() (pids []int) {
