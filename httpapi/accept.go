@@ -17,10 +17,11 @@ import (
 	"jeton/security"
 )
 
-// requestKey is the key of the *request in echo's context.
-const requestKey = "request"
-
-func requestOf(c echo.Context) *request { return c.Get(requestKey).(*request) }
+// All responses share these header values, so nothing may modify them.
+var (
+	noStore        = []string{"no-store"}
+	elasticProduct = []string{"Elasticsearch"}
+)
 
 // accept is the one pipeline of the client port. It runs before routing, so it sees every request
 // and every response, including errors and panics. The API, gateways and the console differ only
@@ -28,13 +29,14 @@ func requestOf(c echo.Context) *request { return c.Get(requestKey).(*request) }
 func (s *server) accept(next echo.HandlerFunc) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		hr, response := c.Request(), c.Response()
-		s.security.Throttle(hr.Header.Get("Authorization"))
+		authorization := hr.Header.Get("Authorization")
+		s.security.Throttle(authorization)
 		start := time.Now()
-		r := &request{method: hr.Method, id: requestID(hr.Header), authorization: hr.Header.Get("Authorization")}
-		c.Set(requestKey, r)
-		response.Header()["Cache-Control"] = []string{"no-store"}
+		response.Writer = &responseWriter{ResponseWriter: response.Writer, response: response}
+		r := requestOf(c)
+		r.server, r.method, r.id, r.authorization = s, hr.Method, requestID(hr.Header), authorization
+		response.Header()["Cache-Control"] = noStore
 		response.Header()[requestIDHeader] = []string{r.id}
-		response.Before(func() { s.setLoadHeaders(response, r) })
 		s.limitBodyTime(c)
 
 		// An entrance sends the response, or returns the error that its fail function sends.
@@ -67,9 +69,10 @@ func (s *server) accept(next echo.HandlerFunc) echo.HandlerFunc {
 func (r *request) begin(hr *http.Request, timeout time.Duration, about *security.Request) (context.Context, context.CancelFunc) {
 	about.Source, about.Address = connlimit.Source(hr.RemoteAddr), hr.RemoteAddr
 	about.ID, about.OpaqueID, about.Method = r.id, r.opaqueID, r.method
-	ctx, cancel := context.WithTimeout(hr.Context(), timeout)
-	ctx, r.report = security.WithReport(security.WithRequest(ctx, about))
-	return ctx, cancel
+	timed := &lazyDeadline{current: hr.Context(), deadline: time.Now().Add(timeout)}
+	ctx, report := security.WithReport(security.WithRequest(timed, about))
+	r.report = report
+	return ctx, timed.cancel
 }
 
 // identify authenticates the caller.
@@ -99,7 +102,7 @@ func (s *server) answerAPI(c echo.Context, router echo.HandlerFunc) error {
 	r.challenges = s.challenges
 	err := r.decode(c.Request())
 	// Elasticsearch's spelling of this header is not Go's canonical form.
-	h["X-elastic-product"] = []string{"Elasticsearch"}
+	h["X-elastic-product"] = elasticProduct
 	if r.opaqueID != "" {
 		h.Set(opaqueIDHeader, r.opaqueID)
 	}
@@ -149,9 +152,9 @@ func contain(next echo.HandlerFunc, c echo.Context) (err error) {
 // into the documented ones.
 func (s *server) routed(next echo.HandlerFunc) echo.HandlerFunc {
 	return func(c echo.Context) error {
-		r, allowed := requestOf(c), allowedMethods(c)
+		r := requestOf(c)
 		if r.method == http.MethodOptions {
-			writeOptions(c, allowed)
+			writeOptions(c, allowedMethods(c))
 			return nil
 		}
 		err := next(c)
@@ -159,7 +162,7 @@ func (s *server) routed(next echo.HandlerFunc) echo.HandlerFunc {
 		case errors.Is(err, echo.ErrNotFound):
 			return noHandler(r)
 		case errors.Is(err, echo.ErrMethodNotAllowed):
-			return wrongMethod(r, allowed)
+			return wrongMethod(r, allowedMethods(c))
 		}
 		return err
 	}

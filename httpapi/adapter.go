@@ -53,6 +53,20 @@ func (s *server) takeTurn(ctx context.Context, caller string) (done func(), err 
 	}
 }
 
+// takeTurn is server.takeTurn until the response begins. A request takes at most one turn.
+func (r *request) takeTurn(ctx context.Context) (err error) {
+	if r.turnDone == nil {
+		r.turnDone, err = r.server.takeTurn(ctx, r.who.Username)
+	}
+	return err
+}
+
+func (r *request) endTurn() {
+	if r.turnDone != nil {
+		r.turnDone()
+	}
+}
+
 // handle connects a route with its handler. It authenticates the caller before it checks
 // anything else of the request, and authorizes the caller before it reads the body.
 func (s *server) handle(rt *route) echo.HandlerFunc {
@@ -72,7 +86,7 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 		hr := c.Request()
 		ctx, cancel := r.begin(hr, timeout, &security.Request{HasBody: hr.ContentLength != 0, URL: r})
 		defer cancel()
-		c.Response().Before(func() { setReportHeaders(c.Response(), r, r.report) })
+		r.showsReport = true
 
 		if rt.body == formBody {
 			c.Response().Header().Set("Pragma", "no-cache") // RFC 6749 wants it
@@ -110,18 +124,9 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 		if err := s.readBody(ctx, c, r); err != nil {
 			return err
 		}
-		done := func() {}
-		defer func() { done() }()
-		r.takeTurn = sync.OnceValue(func() error {
-			leave, err := s.takeTurn(ctx, r.who.Username)
-			if err == nil {
-				done = leave
-				c.Response().Before(leave) // the client may be slow to read the response
-			}
-			return err
-		})
+		defer r.endTurn()
 		if len(r.body) >= smallBody && (rt.reads || r.method == http.MethodGet) {
-			if err := r.takeTurn(); err != nil {
+			if err := r.takeTurn(ctx); err != nil {
 				return err
 			}
 		}

@@ -52,7 +52,7 @@ func conditional(next handler) handler {
 func (s *server) config(ctx context.Context, r *request) (answer, error) {
 	name := r.params["name"]
 	if name == "" {
-		if err := r.takeTurn(); err != nil {
+		if err := r.takeTurn(ctx); err != nil {
 			return answer{}, err
 		}
 	}

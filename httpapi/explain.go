@@ -21,7 +21,7 @@ func (s *server) explainJWT(ctx context.Context, r *request) (answer, error) {
 	if jwt = tokenText(jwt); jwt == "" {
 		return answer{}, illegalArgument("the field [jwt] is missing")
 	}
-	if err := r.takeTurn(); err != nil { // it reads all trusts
+	if err := r.takeTurn(ctx); err != nil { // it reads all trusts
 		return answer{}, err
 	}
 	explanation, err := s.security.ExplainJWT(ctx, r.who, security.Assertion{JWT: token.SecretFrom(jwt), Account: account})

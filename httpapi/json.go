@@ -111,11 +111,16 @@ func (o object) MarshalJSON() ([]byte, error) {
 // encode returns compact JSON. Like Elasticsearch, it does not escape <, > and &. It does
 // escape the characters that would act on a terminal.
 func encode(v any) ([]byte, error) {
+	return encodeIn(new(bytes.Buffer), v)
+}
+
+// encodeIn is encode with an empty buffer, whose memory the result may share.
+func encodeIn(b *bytes.Buffer, v any) ([]byte, error) {
 	if o, ok := v.(object); ok {
-		return o.MarshalJSON()
+		err := o.write(b)
+		return b.Bytes(), err
 	}
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
+	e := json.NewEncoder(b)
 	e.SetEscapeHTML(false)
 	if err := e.Encode(v); err != nil {
 		return nil, err

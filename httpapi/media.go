@@ -45,13 +45,13 @@ type mediaRange struct {
 
 // parseMediaRange accepts any spacing and ignores other parameters.
 func parseMediaRange(text string) mediaRange {
-	parts := strings.Split(text, ";")
-	r := mediaRange{kind: strings.ToLower(strings.TrimSpace(parts[0]))}
+	kind, parameters, _ := strings.Cut(text, ";")
+	r := mediaRange{kind: strings.ToLower(strings.TrimSpace(kind))}
 	if r.kind != vendorType {
 		return r
 	}
 	r.version = newestVersion
-	for _, parameter := range parts[1:] {
+	for parameter := range strings.SplitSeq(parameters, ";") {
 		name, value, _ := strings.Cut(parameter, "=")
 		if strings.EqualFold(strings.TrimSpace(name), "compatible-with") {
 			r.version = strings.Trim(strings.TrimSpace(value), `"`)

@@ -11,7 +11,7 @@ func (s *server) openAPI(ctx context.Context, r *request) (answer, error) {
 	if _, err := s.security.WhoAmI(ctx, r.who); err != nil {
 		return answer{}, err
 	}
-	if err := r.takeTurn(); err != nil { // the response is long
+	if err := r.takeTurn(ctx); err != nil { // the response is long
 		return answer{}, err
 	}
 	doc, err := openapi.JSON()

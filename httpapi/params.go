@@ -91,6 +91,9 @@ var (
 
 // checkParams refuses parameters that the route does not have, and invalid values.
 func (r *request) checkParams() error {
+	if len(r.params) == 0 {
+		return nil // sorting would allocate
+	}
 	var unknown []string
 	for _, name := range slices.Sorted(maps.Keys(r.params)) {
 		check, ok := r.checkOf(name)

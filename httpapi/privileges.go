@@ -28,7 +28,7 @@ func (s *server) hasPrivileges(ctx context.Context, r *request) (answer, error) 
 		return answer{}, err
 	}
 	if asked.Answers() > manyAnswers {
-		if err := r.takeTurn(); err != nil {
+		if err := r.takeTurn(ctx); err != nil {
 			return answer{}, err
 		}
 	}

@@ -18,6 +18,7 @@ import (
 // request is a decoded HTTP request. It exists before any check, so that errors also have the
 // format that the client asked for.
 type request struct {
+	server   *server
 	method   string
 	uri      string // as the client sent it, query included; never logged
 	path     string // uri without the query; never logged
@@ -43,18 +44,18 @@ type request struct {
 	assertion     *security.Assertion   // the JWT of a form, instead of authorization
 	client        *security.OAuthClient // the id and secret of a form, instead of authorization
 	report        *security.Report      // nil before begin
+	showsReport   bool                  // the response has the report in its headers
 
 	// Known once the request is authenticated.
 	who        security.Identity
 	refusedJWT bool   // a grant reports this with a 400
 	read       string // see security.Report; "" if nothing was looked up
 
-	form    url.Values // the body, if the route takes a form
-	body    []byte
-	stream  *streamedBody // instead of body, if the route streams it
-	calling bool          // the handler was called and may have changed something
-	// takeTurn is server.takeTurn until the response begins. Calling it again does nothing.
-	takeTurn func() error
+	form     url.Values // the body, if the route takes a form
+	body     []byte
+	stream   *streamedBody // instead of body, if the route streams it
+	calling  bool          // the handler was called and may have changed something
+	turnDone func()        // nil before takeTurn
 
 	changeCodes url.Values // the codes of the changes that checkChanges refused, by index
 }
@@ -74,11 +75,10 @@ func (r *request) decode(hr *http.Request) error {
 		return flat(http.StatusForbidden, "a browser sent this request for a page of another origin, and such pages must not change anything here")
 	}
 	r.opaqueID = safetext.RedactTokens(hr.Header.Get(opaqueIDHeader))
-	values, err := url.ParseQuery(hr.URL.RawQuery)
-	if err != nil {
+	var err error
+	if r.params, err = parseQuery(hr.URL.RawQuery); err != nil {
 		return illegalArgument("the query string is malformed: use percent-encoding, and [&] between parameters")
 	}
-	r.params = lastValues(values)
 	r.pretty = r.flag("pretty")
 	if r.media, err = parseAccept(strings.Join(hr.Header.Values("Accept"), ",")); err != nil {
 		return err
@@ -130,13 +130,17 @@ func checkSingle(header string, values []string) error {
 	return nil
 }
 
-// lastValues keeps the last value of every parameter.
-func lastValues(values url.Values) map[string]string {
+// parseQuery returns the last value of every parameter, or nil if there is no parameter.
+func parseQuery(query string) (map[string]string, error) {
+	values, err := url.ParseQuery(query)
+	if err != nil || len(values) == 0 {
+		return nil, err
+	}
 	last := make(map[string]string, len(values))
 	for name, all := range values {
 		last[name] = all[len(all)-1]
 	}
-	return last
+	return last, nil
 }
 
 // flag reads a boolean parameter: present without a value, or "true".
@@ -183,6 +187,9 @@ func (r *request) changing() bool {
 // longer than the route.
 func (r *request) bindSegments(c echo.Context) error {
 	names, values := c.ParamNames(), c.ParamValues()
+	if len(names) == 0 {
+		return nil
+	}
 	r.segments = make(map[string]string, len(names))
 	for i, name := range names {
 		decoded, err := url.PathUnescape(values[i])

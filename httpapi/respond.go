@@ -1,10 +1,12 @@
 package httpapi
 
 import (
+	"bytes"
 	"cmp"
 	"io"
 	"net/http"
 	"strconv"
+	"sync"
 
 	"github.com/labstack/echo/v4"
 
@@ -54,7 +56,9 @@ func respond(c echo.Context, r *request, a answer) error {
 		write(c, a.status, cmp.Or(a.kind, textType), []byte(a.text))
 		return nil
 	}
-	doc, err := encode(a.json)
+	buffer := responseBuffers.Get().(*bytes.Buffer)
+	defer recycle(buffer)
+	doc, err := encodeIn(buffer, a.json)
 	if err != nil {
 		return err
 	}
@@ -63,6 +67,20 @@ func respond(c echo.Context, r *request, a answer) error {
 	}
 	write(c, a.status, r.media.contentType(), r.layOut(r.filter.apply(doc)))
 	return nil
+}
+
+var responseBuffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+// maxRecycled is the size of the largest buffer in responseBuffers. net/http copies so short a response at once,
+// whereas HTTP/2 may still read a longer response after a failed Write has returned.
+const maxRecycled = 2 << 10
+
+func recycle(buffer *bytes.Buffer) {
+	if buffer.Cap() <= maxRecycled {
+		clear(buffer.Bytes()) // the response may have had a secret
+		buffer.Reset()
+		responseBuffers.Put(buffer)
+	}
 }
 
 func (r *request) layOut(doc []byte) []byte {

@@ -14,13 +14,19 @@ import (
 // acknowledged it. Errors: *PermissionError, ErrNoLeader if an up-to-date state is needed
 // and there is no leader.
 func (s *Service) Authorize(ctx context.Context, who Identity, action string) error {
+	err := s.authorizeRead(ctx, who, action)
+	if err == nil {
+		requestOf(ctx).allow(who, action)
+	}
+	return err
+}
+
+// authorizeRead is Authorize for an operation that proposes no change, so the request need not keep the identity.
+func (s *Service) authorizeRead(ctx context.Context, who Identity, action string) error {
 	request := requestOf(ctx)
 	var err error
 	if !who.May(action) || request != nil && request.HasBody {
 		err = checkAction(ctx, s.replica, who, action)
-	}
-	if err == nil {
-		request.allow(who, action)
 	}
 	s.audit.access(ctx, who, action, err)
 	return err

@@ -37,10 +37,10 @@ type Request struct {
 	caller  *Identity // of the last authorization
 	granted []string  // actions that were audited as granted
 
-	changer Identity // the identity that makes the request's changes
-	needs   []string // all actions that it was authorized for
-	claims  []claim  // and all that a delegation has permitted
-	exempt  bool     // its changes need no privilege
+	changer *Identity // the identity that makes the request's changes
+	needs   []string  // all actions that it was authorized for
+	claims  []claim   // and all that a delegation has permitted
+	exempt  bool      // its changes need no privilege
 }
 
 // allow records that the request's changes depend on this identity being allowed the action.
@@ -50,7 +50,7 @@ func (r *Request) allow(who Identity, action string) {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.changer = who; !slices.Contains(r.needs, action) {
+	if r.changer = new(who); !slices.Contains(r.needs, action) {
 		r.needs = append(r.needs, action)
 	}
 }
@@ -59,7 +59,7 @@ func (r *Request) allow(who Identity, action string) {
 func (r *Request) allowClaim(who Identity, c claim) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.changer = who; !slices.ContainsFunc(r.claims, c.equal) {
+	if r.changer = new(who); !slices.ContainsFunc(r.claims, c.equal) {
 		r.claims = append(r.claims, c)
 	}
 }
@@ -89,7 +89,10 @@ func (r *Request) allowed() (who Identity, actions []string, claims []claim, err
 	if len(r.needs)+len(r.claims) == 0 && !r.exempt {
 		return Identity{}, nil, nil, errNotAuthorized
 	}
-	return r.changer, r.needs, r.claims, nil
+	if r.changer != nil {
+		who = *r.changer
+	}
+	return who, r.needs, r.claims, nil
 }
 
 // CompleteAnyway lets an operation finish what it has begun even if the caller loses its
