@@ -284,6 +284,36 @@ func (c *Client) ExpiringTokens(ctx context.Context, within time.Duration) iter.
 	return list(ctx, c, path, "credentials", func(w wireToken, _ string) Token { return w.token(w.Account, w.Name) })
 }
 
+// A TokenFilter selects the tokens that meet all of its conditions. The zero value selects all tokens.
+type TokenFilter struct {
+	Match         string        // a namespace, an account or ACCOUNT/NAME; * matches any characters
+	UnusedFor     time.Duration // as in [Client.AllTokens]
+	ExpiresWithin time.Duration // as in [Client.ExpiringTokens]
+	OrAtRisk      bool          // ExpiresWithin also selects the tokens with PreviousInUse or a SecondHolder
+	Imported      bool          // as in [Client.ImportedTokens]
+	CreatedBy     string        // as in [Client.TokensCreatedBy]; it excludes Imported
+}
+
+// FindTokens lists the tokens that a filter selects, without those in the nodes' files. It fills in the report's
+// UsesMissingFrom and Incomplete. Nodes up to 0.7.0 refuse Match, ExpiresWithin and OrAtRisk.
+func (c *Client) FindTokens(ctx context.Context, f TokenFilter, report *TokenReport) iter.Seq2[Token, error] {
+	query := nonEmpty(map[string]string{"match": f.Match, "created_by": f.CreatedBy})
+	if f.UnusedFor != 0 {
+		query.Set("unused_for", timeValue(f.UnusedFor))
+	}
+	if f.ExpiresWithin != 0 {
+		query.Set("expires_within", timeValue(f.ExpiresWithin))
+	}
+	if f.OrAtRisk {
+		query.Set("or_at_risk", "true")
+	}
+	if f.Imported {
+		query.Set("imported", "true")
+	}
+	others := members{"uses_missing_from": &report.UsesMissingFrom, "incomplete": &report.Incomplete}
+	return listWith(ctx, c, withQuery(accountsPath+"/_credentials", query), "credentials", others, func(w wireToken, _ string) Token { return w.token(w.Account, w.Name) })
+}
+
 func unusedQuery(unusedFor time.Duration) string {
 	if unusedFor == 0 {
 		return ""
@@ -307,7 +337,13 @@ type FileTokens struct {
 
 // ClusterTokens is like [Client.Tokens], and also asks every node for the report's Files.
 func (c *Client) ClusterTokens(ctx context.Context, account string, report *TokenReport) iter.Seq2[Token, error] {
-	return c.tokens(ctx, account, "?detail=true", members{"nodes_credentials": &report.Files}, func(req *http.Request) {
+	return c.MatchingClusterTokens(ctx, account, "", report)
+}
+
+// MatchingClusterTokens is like [Client.ClusterTokens] for the tokens that match, as in [TokenFilter].
+func (c *Client) MatchingClusterTokens(ctx context.Context, account, match string, report *TokenReport) iter.Seq2[Token, error] {
+	query := nonEmpty(map[string]string{"detail": "true", "match": match})
+	return c.tokens(ctx, account, "?"+query.Encode(), members{"nodes_credentials": &report.Files}, func(req *http.Request) {
 		req.Header.Set("Accept", "application/vnd.elasticsearch+json;compatible-with=9")
 	})
 }

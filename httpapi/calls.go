@@ -23,6 +23,10 @@ func (s *server) accountCalls(ctx context.Context, r *request) (answer, error) {
 }
 
 func (s *server) callSummary(ctx context.Context, r *request) (answer, error) {
+	if name, given := r.params["service"]; given {
+		summary, err := s.security.CallSummaryOf(ctx, r.who, name)
+		return ok(summary), err
+	}
 	summary, err := s.security.CallSummary(ctx, r.who)
 	return ok(summary), err
 }

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"slices"
 
 	"jeton/internal/fleet"
 )
@@ -13,6 +14,9 @@ const (
 
 func (s *server) listFleet(ctx context.Context, r *request) (answer, error) {
 	list, err := s.security.ListFleet(ctx, r.who)
+	if name, given := r.params["service"]; given {
+		list.Instances = slices.DeleteFunc(list.Instances, func(i fleet.Instance) bool { return i.Service != name })
+	}
 	return ok(list), err
 }
 

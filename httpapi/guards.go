@@ -7,12 +7,14 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"jeton/internal/fleet"
 	"jeton/internal/lending"
 	"jeton/internal/overload"
 	"jeton/internal/resource"
+	"jeton/security/service"
 )
 
 const (
@@ -113,5 +115,8 @@ func (s *server) recheck(ctx context.Context, r *request) (answer, error) {
 
 func (s *server) listGuards(ctx context.Context, r *request) (answer, error) {
 	guards, err := s.security.ListGuards(ctx, r.who)
+	if name, given := r.params["service"]; given {
+		guards.Guards = slices.DeleteFunc(guards.Guards, func(g service.Guard) bool { return g.Service != name })
+	}
 	return ok(guards), err
 }

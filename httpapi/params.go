@@ -32,8 +32,9 @@ var (
 	writeParams = params{"refresh": refresh}
 
 	forceParams   = params{"refresh": refresh, "force": boolean}
-	detailParams  = params{"detail": boolean}
+	detailParams  = params{"detail": boolean, "match": anything}
 	accountParams = params{"type": anything, "with_profile_uid": boolean}
+	serviceParams = params{"service": anything}
 	unusedParams  = params{"unused_for": timeValue}
 
 	// There are no shards, so every condition on them holds.

@@ -93,44 +93,41 @@ type accountCredential struct {
 	security.TokenInfo
 }
 
-func (s *server) expiringCredentials(ctx context.Context, r *request, text string) (answer, error) {
-	if r.flag("imported") || r.params["created_by"] != "" || r.params["unused_for"] != "" {
-		return answer{}, illegalArgument("[expires_within] cannot be combined with [unused_for], [imported] or [created_by]")
-	}
-	within, err := parseTime("expires_within", text)
-	if err != nil {
-		return answer{}, err
-	}
-	if within <= 0 {
-		return answer{}, illegalArgument("[expires_within] must be a positive time, such as [30d]")
-	}
-	count, tokens, err := s.security.ExpiringCredentials(ctx, r.who, within)
-	return long(object{{"count", count}, {"credentials", credentialsOf(tokens)}}), err
-}
-
-// allCredentials lists the tokens of all accounts, or with ?unused_for= those that nobody has
-// used for that time.
-func (s *server) allCredentials(ctx context.Context, r *request) (answer, error) {
-	unusedFor, err := r.unusedFor()
-	if err != nil {
-		return answer{}, err
+// tokenFilter reads the parameters of allCredentials.
+func (r *request) tokenFilter() (f security.TokenFilter, err error) {
+	f = security.TokenFilter{Match: r.params["match"], Imported: r.flag("imported"), OrAtRisk: r.flag("or_at_risk")}
+	if name, given := r.params["created_by"]; given {
+		if f.Imported {
+			return f, illegalArgument("give either [created_by] or [imported]")
+		}
+		f.CreatedBy = &name
 	}
 	if within, given := r.params["expires_within"]; given {
-		return s.expiringCredentials(ctx, r, within)
-	}
-	if name, given := r.params["created_by"]; given {
-		return s.credentialsCreatedBy(ctx, r, name, unusedFor)
-	}
-	if r.flag("imported") {
-		list, err := s.security.ListImported(ctx, r.who, unusedFor)
-		body := object{{"count", list.Count}, {"credentials", credentialsOf(list.Tokens)}}
-		if list.UsesMissingFrom != nil {
-			body = append(body, object{{"uses_missing_from", list.UsesMissingFrom}}...)
+		if f.ExpiresWithin, err = parseTime("expires_within", within); err != nil || f.ExpiresWithin <= 0 {
+			return f, illegalArgument("[expires_within] must be a positive time, such as [30d]")
 		}
-		return long(body), err
+	} else if f.OrAtRisk {
+		return f, illegalArgument("[or_at_risk] widens [expires_within]: give both")
 	}
-	count, tokens, err := s.security.AllCredentialsSeq(ctx, r.who, unusedFor)
-	return long(object{{"count", count}, {"credentials", credentialsOf(tokens)}}), err
+	f.UnusedFor, err = r.unusedFor()
+	return f, err
+}
+
+// allCredentials lists the tokens of all accounts, or those that the parameters select.
+func (s *server) allCredentials(ctx context.Context, r *request) (answer, error) {
+	filter, err := r.tokenFilter()
+	if err != nil {
+		return answer{}, err
+	}
+	list, err := s.security.ListTokens(ctx, r.who, filter)
+	body := object{{"count", list.Count}, {"credentials", credentialsOf(list.Tokens)}}
+	if list.UsesMissingFrom != nil {
+		body = append(body, member{"uses_missing_from", list.UsesMissingFrom})
+	}
+	if list.Incomplete != nil {
+		body = append(body, member{"incomplete", list.Incomplete})
+	}
+	return long(body), err
 }
 
 // credentialsOf is an array of tokens with their accounts.

@@ -35,7 +35,7 @@ func (s *server) deleteToken(ctx context.Context, r *request) (answer, error) {
 // file tokens, the newer one those of all nodes.
 func (s *server) credentials(ctx context.Context, r *request) (answer, error) {
 	legacy := r.media.legacy()
-	c, err := s.security.Credentials(ctx, r.who, r.segment("namespace"), r.segment("service"), !legacy)
+	c, err := s.security.MatchingCredentials(ctx, r.who, r.segment("namespace"), r.segment("service"), r.params["match"], !legacy)
 	if err != nil {
 		return answer{}, err
 	}

@@ -182,6 +182,25 @@ func (s *Service) CallSummary(ctx context.Context, who Identity) (service.Summar
 	return summary, nil
 }
 
+// CallSummaryOf is CallSummary for one service, NAMESPACE/NAME.
+func (s *Service) CallSummaryOf(ctx context.Context, who Identity, name string) (service.Summary, error) {
+	ctx, err := s.authorizeAccounts(ctx, who, resource.Services.Actions().Get, name)
+	if err != nil {
+		return service.Summary{}, err
+	}
+	namespace, local, _ := strings.Cut(name, "/")
+	if account.CheckServiceName(namespace, local) != nil { // GatherCalls would read it as a list of namespaces
+		return service.Summary{}, &ArgumentError{"[service] must be the name of a service, such as shop/orders"}
+	}
+	report, err := s.callReport(ctx, name)
+	if err != nil {
+		return service.Summary{}, err
+	}
+	summary := report.SummaryOf(name, s.policiesIn(report.State))
+	s.addRates(ctx, summary)
+	return summary, nil
+}
+
 func (v visible) services(state *fsm.State) (names []string) {
 	for record := range state.Records(fsm.ServiceKind) {
 		if v.has(record.Name) {

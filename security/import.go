@@ -13,7 +13,6 @@ import (
 	"jeton/fsm"
 	"jeton/security/account"
 	"jeton/security/internal/keyimport"
-	"jeton/security/internal/lifetime"
 	"jeton/security/keyfile"
 )
 
@@ -156,12 +155,6 @@ type ImportedTokens struct {
 // ListImported is AllCredentialsSeq for the tokens with an imported key. People revoke the keys that
 // it shows as unused, so it includes the uses that the nodes have not yet recorded.
 func (s *Service) ListImported(ctx context.Context, who Identity, unusedFor time.Duration) (list ImportedTokens, err error) {
-	visible, err := s.checkAllCredentials(ctx, who)
-	if err != nil {
-		return list, err
-	}
-	list.UsesMissingFrom = s.gatherUses(ctx)
-	now := s.now()
-	list.Count, list.Tokens, err = s.listCredentials(ctx, visible, unusedFor, func(t *fsm.ServiceToken) bool { return lifetime.HasImportedKey(t, now) })
-	return list, err
+	found, err := s.ListTokens(ctx, who, TokenFilter{UnusedFor: unusedFor, Imported: true})
+	return ImportedTokens{found.Count, found.Tokens, found.UsesMissingFrom}, err
 }

@@ -10,13 +10,13 @@ import (
 	"iter"
 	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	"jeton/fsm"
 	"jeton/internal/errcode"
 	"jeton/security/account"
 	"jeton/security/internal/lifetime"
+	"jeton/security/internal/listing"
 	"jeton/security/token"
 )
 
@@ -235,6 +235,11 @@ type TokenInfo struct {
 // ones of all nodes or of this one. An unknown account has none. An expired token is
 // listed for another week.
 func (s *Service) Credentials(ctx context.Context, who Identity, namespace, service string, allNodes bool) (Credentials, error) {
+	return s.MatchingCredentials(ctx, who, namespace, service, "", allNodes)
+}
+
+// MatchingCredentials is Credentials for the tokens that match a pattern, as in TokenFilter.Match.
+func (s *Service) MatchingCredentials(ctx context.Context, who Identity, namespace, service, match string, allNodes bool) (Credentials, error) {
 	ctx, err := s.authorizeAccounts(ctx, who, account.ActionGetServiceCredentials, namespace+"/"+service)
 	if err != nil {
 		return Credentials{}, err
@@ -247,24 +252,25 @@ func (s *Service) Credentials(ctx context.Context, who Identity, namespace, serv
 	if err != nil {
 		return Credentials{}, err
 	}
-	principal := namespace + "/" + service
-	c := Credentials{Account: principal, NodeName: s.peers.Self().Name, Count: state.ServiceTokenList(principal).Len()}
+	principal, pattern := namespace+"/"+service, listing.NewTokenPattern(match)
+	c := Credentials{Account: principal, NodeName: s.peers.Self().Name, Count: pattern.Count(state, principal)}
 	now := s.now()
 	c.Tokens = func(yield func(TokenInfo) bool) {
-		for t := range state.ServiceTokens(principal) {
-			if !yield(tokenInfo(state, &t, now)) {
+		for t := range pattern.Tokens(state, principal) {
+			if !yield(tokenInfo(state, t, now)) {
 				return
 			}
 		}
 	}
-	if !allNodes {
+	if allNodes {
+		c.FileTokens, c.Nodes = s.gatherFileTokens(ctx, principal)
+	} else {
 		c.Nodes = NodesHeader{Total: 1, Successful: 1}
 		for _, name := range s.files.Current().Names(principal) {
 			c.FileTokens = append(c.FileTokens, FileToken{Name: name, Nodes: []string{c.NodeName}})
 		}
-		return c, nil
 	}
-	c.FileTokens, c.Nodes = s.gatherFileTokens(ctx, principal)
+	c.FileTokens = slices.DeleteFunc(c.FileTokens, func(t FileToken) bool { return !pattern.Has(principal, t.Name) })
 	return c, nil
 }
 
@@ -345,63 +351,12 @@ func (s *Service) AllCredentials(ctx context.Context, who Identity, unusedFor ti
 // AllCredentialsSeq is like AllCredentials, but reads each token from the state when it is
 // yielded, so that its memory does not grow with the number of tokens.
 func (s *Service) AllCredentialsSeq(ctx context.Context, who Identity, unusedFor time.Duration) (count int, tokens iter.Seq[TokenInfo], err error) {
-	visible, err := s.checkAllCredentials(ctx, who)
-	if err != nil {
-		return 0, nil, err
-	}
-	s.gatherForUnused(ctx, unusedFor)
-	return s.listCredentials(ctx, visible, unusedFor, func(*fsm.ServiceToken) bool { return true })
-}
-
-// gatherForUnused records the latest uses before a list of unused tokens is made, because people revoke those tokens.
-func (s *Service) gatherForUnused(ctx context.Context, unusedFor time.Duration) {
-	if unusedFor < minUnused { // there is no filter, or unusedIn will refuse it
-		return
-	}
-	if missing := s.gatherUses(ctx); missing != nil {
-		Warn(ctx, "no answer from "+strings.Join(missing, ", ")+", so uses there in the last minute are missing")
-	}
+	list, err := s.ListTokens(ctx, who, TokenFilter{UnusedFor: unusedFor})
+	return list.Count, list.Tokens, err
 }
 
 // ExpiringCredentials is like AllCredentialsSeq for the tokens that TokenSearch.ExpiresWithin selects.
 func (s *Service) ExpiringCredentials(ctx context.Context, who Identity, within time.Duration) (count int, tokens iter.Seq[TokenInfo], err error) {
-	visible, err := s.checkAllCredentials(ctx, who)
-	if err != nil {
-		return 0, nil, err
-	}
-	search, state, now := TokenSearch{ExpiresWithin: within}, s.state.Current(), s.now()
-	return s.listCredentials(ctx, visible, 0, func(t *fsm.ServiceToken) bool { return search.selects(state, t, now) })
-}
-
-func (s *Service) listCredentials(ctx context.Context, visible visible, unusedFor time.Duration, wanted func(*fsm.ServiceToken) bool) (count int, tokens iter.Seq[TokenInfo], err error) {
-	state, unused, err := s.unusedIn(ctx, unusedFor)
-	if err != nil {
-		return 0, nil, err
-	}
-	now := s.now()
-	listed := func(t *fsm.ServiceToken) bool { return wanted(t) && unused(lifetime.LastTouched(t)) }
-	var accounts []string
-	for t := range visible.tokens(state, "") {
-		if !listed(&t) {
-			continue
-		}
-		if count++; len(accounts) == 0 || accounts[len(accounts)-1] != t.Account {
-			accounts = append(accounts, t.Account)
-		}
-	}
-	stillSent := s.stillSent(ctx, state, now)
-	slices.Sort(accounts) // the state has apps/ci-2/NAME before apps/ci/NAME
-	return count, func(yield func(TokenInfo) bool) {
-		for _, principal := range accounts {
-			for t := range state.ServiceTokens(principal) {
-				if !listed(&t) {
-					continue
-				}
-				info := tokenInfo(state, &t, now)
-				if info.ExpiredInUse = stillSent(&t); !yield(info) {
-					return
-				}
-			}
-		}
-	}, nil
+	list, err := s.ListTokens(ctx, who, TokenFilter{ExpiresWithin: within})
+	return list.Count, list.Tokens, err
 }

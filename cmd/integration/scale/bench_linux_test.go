@@ -30,7 +30,7 @@ var (
 // A row runs in both clusters in rotation, until it has reached both minimums.
 const (
 	minRounds = 5
-	minTime   = time.Second
+	minTime   = 700 * time.Millisecond
 )
 
 // BenchmarkScale prints the median costs of each row, and fails if a row misses its aim.
@@ -51,6 +51,8 @@ func BenchmarkScale(b *testing.B) {
 	small, large := startSubject(b, provider, s), startSubject(b, provider, s.tenfold())
 	fmt.Printf("%-54s%27s%27s%27s  aims\n", fmt.Sprintf("%d and %d tokens", s.tokens, s.tenfold().tokens), "kB, growth", "command ms, growth", "node ms, growth")
 	for _, r := range measured {
+		small.waitIdle(b)
+		large.waitIdle(b)
 		var few, many samples
 		for began := time.Now(); len(few.kB) < minRounds || time.Since(began) < minTime; {
 			small.measure(b, r, &few)
@@ -122,6 +124,15 @@ func startSubject(b *testing.B, provider *signintest.Provider, records size) *su
 		return commandtest.Outcome{Code: cmd.ProcessState.ExitCode(), Stdout: stdout.String(), Stderr: stderr.String()}
 	})
 	return s
+}
+
+// waitIdle waits for the work that filling or an earlier row has left, such as a snapshot or a garbage collection.
+func (s *subject) waitIdle(b *testing.B) {
+	testkit.Eventually(b, "the node to be idle", func() bool {
+		before := s.nodeTime(b)
+		time.Sleep(50 * time.Millisecond)
+		return s.nodeTime(b)-before < time.Millisecond
+	})
 }
 
 func (s *subject) measure(b *testing.B, r row, into *samples) {

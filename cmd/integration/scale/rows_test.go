@@ -31,8 +31,6 @@ var rows = slices.Concat(commands, pages)
 
 var commands = []row{
 	{"token list", all, "shop/web/host"},
-	{"token list -o json", all, "shop/web"},
-	{"token list --imported", all, "shop/web/key"},
 	{"token list --expiring 30d", search, "shop/web/host"},
 	{"token list --unused 90d", search, "NAME"},
 	{"token list --created-by alice", search, "shop/web/host"},

@@ -37,13 +37,14 @@ func TestTheNodeDecidesAboutATimeOfZero(t *testing.T) {
 	a := commandtest.NewStub(t, map[string]string{"POST /_jeton/join_token": refused, "GET /_security/service/_credentials": refused})
 	for command, want := range map[string]string{
 		"node join-token --ttl 0":           `POST /_jeton/join_token {"ttl":"0"}`,
-		"token list --imported --unused 0h": "GET /_security/service/_credentials?imported=true&unused_for=0h",
+		"token list --imported --unused 1m": "GET /_security/service/_credentials?imported=true&unused_for=1m",
 	} {
 		a.Run(t, strings.Fields(command)...).Expect(t, exit.Failed, "", "too short (HTTP 400)")
 		if got := a.LastRequest(); got != want {
 			t.Errorf("%s asked %s", command, got)
 		}
 	}
+	a.Run(t, "token", "list", "--imported", "--unused", "0h").Expect(t, exit.Failed, "", "--unused must be at least 1h")
 	a.Run(t, "token", "list", "--expiring", "0", "--unused", "0").Expect(t, exit.Usage, "", "--expiring must be greater than zero")
 }
 

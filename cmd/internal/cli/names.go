@@ -86,6 +86,11 @@ func (s Selection) Has(name string) bool {
 	return s == "" || wildcard.Match(pattern, name) || wildcard.Match(pattern+"/*", name)
 }
 
+// Match returns the selection as the API's parameter match, in which only * is special. It may select more than Has.
+func (s Selection) Match() string {
+	return strings.NewReplacer("?", "*", `\`, "").Replace(strings.TrimSuffix(string(s), "/"))
+}
+
 // Account returns the one account in which the selection can match, or "".
 func (s Selection) Account() string {
 	if account := SplitName([]string{string(s)})[0]; isAccount(account) && !strings.ContainsAny(account, "*?") {

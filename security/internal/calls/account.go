@@ -22,7 +22,7 @@ const searchedPerByte = 8
 // Account says what an account did call and, if it is enabled, what it may call. budgetOf returns the
 // name of an account's or a service's budget.
 func (r Report) Account(who service.Caller, enabled bool, policies Policies, budgetOf func(name string) string) service.AccountCalls {
-	all := service.AccountCalls{Coverage: r.coverage(r.firstCounted()), MayCall: []service.Grant{}, Calls: []service.Calls{}}
+	all := service.AccountCalls{Coverage: r.coverage(r.firstCounted(r.State.Records(fsm.ServiceKind))), MayCall: []service.Grant{}, Calls: []service.Calls{}}
 	view := viewSize{own: budgetOf(who.Account), used: map[string]int{}}
 	for _, c := range r.callsBy(who.Account) { // first, because they show what is in use
 		const countsSize = 256
@@ -32,10 +32,10 @@ func (r Report) Account(who service.Caller, enabled bool, policies Policies, bud
 	}
 	search := searchFor(who)
 	for record := range r.State.Records(fsm.ServiceKind) {
-		budget := budgetOf(record.Name)
-		if !enabled || view.full(budget) || !mayName(record, who) {
+		if !enabled || !mayName(record, who) {
 			continue
 		}
+		budget := budgetOf(record.Name)
 		if !view.add(budget, len(record.Fields.JSON)/searchedPerByte) || !search(record) {
 			continue
 		}

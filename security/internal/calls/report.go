@@ -36,10 +36,10 @@ func (r Report) coverage(since int64) service.Coverage {
 	return service.Coverage{Since: max(since, oldest(r.Now)), Complete: len(r.Missing) == 0, MissingNodes: r.Missing}
 }
 
-// firstCounted returns when the cluster began to count the calls of any service.
-func (r Report) firstCounted() int64 {
+// firstCounted returns when the cluster began to count the calls of any of the services.
+func (r Report) firstCounted(services iter.Seq[*fsm.Record]) int64 {
 	since := r.Now.UnixMilli()
-	for record := range r.State.Records(fsm.ServiceKind) {
+	for record := range services {
 		since = min(since, r.State.CountedSince(record))
 	}
 	return since
@@ -115,8 +115,21 @@ func (r Report) callsBy(account string) []service.Calls {
 
 // Summary counts the last week's calls of the visible services.
 func (r Report) Summary(visible func(name string) bool, policies Policies) service.Summary {
-	all := service.Summary{Coverage: r.coverage(max(r.firstCounted(), daysBack(r.Now, week))), Services: []service.Traffic{}, Refusals: []reason.Refusal{}}
-	for record := range r.State.Records(fsm.ServiceKind) {
+	return r.summary(r.State.Records(fsm.ServiceKind), visible, policies)
+}
+
+// SummaryOf is Summary for one service.
+func (r Report) SummaryOf(name string, policies Policies) service.Summary {
+	var services []*fsm.Record
+	if record, exists := r.State.Record(fsm.ServiceKind, name); exists {
+		services = append(services, record)
+	}
+	return r.summary(slices.Values(services), func(string) bool { return true }, policies)
+}
+
+func (r Report) summary(services iter.Seq[*fsm.Record], visible func(name string) bool, policies Policies) service.Summary {
+	all := service.Summary{Coverage: r.coverage(max(r.firstCounted(services), daysBack(r.Now, week))), Services: []service.Traffic{}, Refusals: []reason.Refusal{}}
+	for record := range services {
 		if !visible(record.Name) {
 			continue
 		}

@@ -6,10 +6,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
 	"sync"
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/internal/errcode"
 	"jeton/internal/finding"
 	"jeton/internal/problem"
 	"jeton/internal/resource"
@@ -31,7 +33,7 @@ func ReadFacts(ctx context.Context, c *cli.Client, facts *finding.Facts) {
 		facts.Services = append(facts.Services, finding.ServiceOf(s.Name, s.value))
 		return nil
 	}))
-	readActivity(ctx, c, facts)
+	readActivity(ctx, c, facts, "")
 	noteFailure(facts, finding.OfTrusts, readTrusts(ctx, c, facts))
 	noteFailure(facts, finding.OfRoleMappings, each(ctx, c, resource.RoleMappings, jetonclient.Filter{}, func(s shown[rolemapping.Mapping]) error {
 		facts.AddRoleMapping(s.Name, &s.value)
@@ -59,19 +61,29 @@ func noteFailure(facts *finding.Facts, part finding.Part, err error) {
 }
 
 // readActivity adds the calls, the guards and the fleet. It sends the requests together, because each request waits
-// for the nodes that are down.
-func readActivity(ctx context.Context, c *cli.Client, facts *finding.Facts) {
+// for the nodes that are down. If only names a service, the node may leave out the other services.
+func readActivity(ctx context.Context, c *cli.Client, facts *finding.Facts, only string) {
 	var asking sync.WaitGroup
 	var callsErr, guardsErr, fleetErr error
 	if facts.Services != nil {
-		asking.Go(func() { callsErr = Get(ctx, c, "/_jeton/calls", &facts.Calls) })
+		asking.Go(func() { callsErr = getAbout(ctx, c, "/_jeton/calls", only, &facts.Calls) })
 	}
-	asking.Go(func() { guardsErr = Get(ctx, c, guardsPath, &facts.Guards) })
-	asking.Go(func() { fleetErr = Get(ctx, c, "/_jeton/fleet", &facts.Fleet) })
+	asking.Go(func() { guardsErr = getAbout(ctx, c, guardsPath, only, &facts.Guards) })
+	asking.Go(func() { fleetErr = getAbout(ctx, c, "/_jeton/fleet", only, &facts.Fleet) })
 	asking.Wait()
 	noteFailure(facts, finding.OfServices, callsErr)
 	noteFailure(facts, finding.OfServices, guardsErr)
 	noteFailure(facts, finding.OfServices, fleetErr)
+}
+
+// getAbout is Get with the parameter service, unless the name is empty or the node runs an earlier release.
+func getAbout[T any](ctx context.Context, c *cli.Client, path, name string, into *T) error {
+	if name != "" {
+		if err := Get(ctx, c, path+"?service="+url.QueryEscape(name), into); !cli.HasCode(err, errcode.UnknownParameter) {
+			return err
+		}
+	}
+	return Get(ctx, c, path, into)
 }
 
 // IsUnavailable reports whether a route is closed to the user, or unknown to the node.

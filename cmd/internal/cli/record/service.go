@@ -133,8 +133,8 @@ func serviceListCommand(g *group) *cobra.Command {
 	}
 	header := []string{"NAME", "MODE", "RULES", "URL", "UPSTREAM", "DESCRIPTION", "STATE"}
 	var cmd *cobra.Command
-	cmd = listCommand(g, header, row, func(ctx context.Context, c *cli.Client, _ cli.Selection, add func(assessedService) error) error {
-		return g.listServices(ctx, c, cmd.Flag("output").Value.String() != "json", add)
+	cmd = listCommand(g, header, row, func(ctx context.Context, c *cli.Client, selected cli.Selection, add func(assessedService) error) error {
+		return g.listServices(ctx, c, selected, cmd.Flag("output").Value.String() != "json", add)
 	})
 	return cmd
 }
@@ -147,7 +147,7 @@ func serviceShowCommand(g *group) *cobra.Command {
 			return err
 		}
 		g.warn(servicelint.Warnings(s.value))
-		facts := g.serviceFacts(ctx, c, s)
+		facts := g.serviceFacts(ctx, c, s, true)
 		facts.KeepGuardsOf(name)
 		report := c.Assess(facts)
 		status := serviceStatus{report.Services[name], report.Findings.About(name), facts.Guards.Guards}

@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"time"
 
-	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/finding"
 	"jeton/security/service"
@@ -35,12 +34,12 @@ const activityTimeout = 5 * time.Second
 
 // listServices streams the services in the order of their names, on which programs may rely. With urgentFirst, it
 // holds back the services that have no critical finding.
-func (g *group) listServices(ctx context.Context, c *cli.Client, urgentFirst bool, add func(assessedService) error) error {
+func (g *group) listServices(ctx context.Context, c *cli.Client, selected cli.Selection, urgentFirst bool, add func(assessedService) error) error {
 	var report finding.Report
 	later := map[finding.Severity][]assessedService{}
-	err := each(ctx, c, g.kind, jetonclient.Filter{}, func(s shown[service.Service]) error {
+	err := eachSelected(ctx, c, g.kind, selected, func(s shown[service.Service]) error {
 		if report.Judge == nil {
-			facts := g.serviceFacts(ctx, c, s)
+			facts := g.serviceFacts(ctx, c, s, string(selected) == s.Name)
 			if facts.Guards.MissingNodes != nil {
 				g.p.Notef("warning: the list of guards is incomplete: any guards at %s are missing", someOf(facts.Guards.MissingNodes))
 			}
@@ -61,12 +60,17 @@ func (g *group) listServices(ctx context.Context, c *cli.Client, urgentFirst boo
 	return err
 }
 
-// serviceFacts returns the facts of one service, with the activity of all services. It warns about what it cannot read.
-func (g *group) serviceFacts(ctx context.Context, c *cli.Client, s shown[service.Service]) finding.Facts {
+// serviceFacts returns the facts of one service, with the activity of all services unless alone is set.
+// It warns about what it cannot read.
+func (g *group) serviceFacts(ctx context.Context, c *cli.Client, s shown[service.Service], alone bool) finding.Facts {
 	ctx, cancel := context.WithTimeoutCause(ctx, activityTimeout, fmt.Errorf("no response arrived within %s; see 'jeton status'", activityTimeout))
 	defer cancel()
 	facts := finding.Facts{Services: []finding.Service{finding.ServiceOf(s.Name, s.value)}}
-	readActivity(ctx, c, &facts)
+	only := ""
+	if alone {
+		only = s.Name
+	}
+	readActivity(ctx, c, &facts, only)
 	for _, f := range c.Assess(finding.Facts{Unread: facts.Unread}).Findings {
 		g.p.Notef("warning: %s", cli.Visible(f.Sentence()))
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"iter"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -59,6 +60,21 @@ func each[T any](ctx context.Context, c *cli.Client, kind *resource.Kind, filter
 		}
 		return yield(s)
 	})
+}
+
+// eachSelected is each for accounts or services. If the selection is the name of a record, it fetches only that record.
+func eachSelected[T any](ctx context.Context, c *cli.Client, kind *resource.Kind, selected cli.Selection, yield func(shown[T]) error) error {
+	if name := selected.Account(); name != "" {
+		switch s, err := describe[T](ctx, c, kind, name); {
+		case err == nil:
+			return yield(s)
+		case cli.IsMissing(err):
+			return nil
+		case !cli.IsStatus(err, http.StatusForbidden) && !cli.IsStatus(err, http.StatusBadRequest): // a list does not refuse these names
+			return err
+		}
+	}
+	return each(ctx, c, kind, jetonclient.Filter{}, yield)
 }
 
 // listCommand returns the command list. fill adds the records. It may leave out those that are not selected.

@@ -3,37 +3,15 @@ package tokens
 import (
 	"cmp"
 	"context"
-	"iter"
-	"time"
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 )
 
-// creatorFilter is --created-by with the other filters of the list.
-type creatorFilter struct {
-	name             string
-	selected         cli.Selection
-	unused, expiring cli.APITime
-}
-
-func listCreatedBy(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, f creatorFilter) error {
-	switch {
-	case f.name == "":
-		return cli.UsageErrorf("--created-by is empty: give the name of a user, a person or a service account")
-	case f.unused != "" && f.unused.Duration() < time.Hour:
-		return errUnusedTooShort
-	case f.expiring != "" && f.expiring.Duration() <= 0:
-		return errExpiringTooShort
-	}
-	var report jetonclient.TokenReport
-	created := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
-		return c.API.TokensCreatedBy(ctx, f.name, f.unused.Duration(), &report)
-	}
-	list := newTokenListing(p, c, output, f.selected, TokenHeader, TokenInfo.QualifiedRow)
-	err := cli.Each(ctx, c, created, func(t jetonclient.Token) error {
-		token := indexToken(t)
-		if f.expiring != "" && !token.ExpiresWithin(f.expiring.Duration()) {
+func listCreatedBy(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, selected cli.Selection, filter jetonclient.TokenFilter) error {
+	list := newTokenListing(p, c, output, selected, TokenHeader, TokenInfo.QualifiedRow)
+	report, err := findTokens(ctx, c, filter, func(token TokenInfo) error {
+		if filter.ExpiresWithin != 0 && !token.ExpiresWithin(filter.ExpiresWithin) {
 			return nil
 		}
 		return list.add(token)

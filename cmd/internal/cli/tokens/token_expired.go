@@ -22,7 +22,7 @@ func (t TokenInfo) rotateCommand(c *cli.Client, enroll bool) string {
 // findToken returns an index token. If it cannot be read, the result has only its name.
 func findToken(ctx context.Context, c *cli.Client, account, name string) TokenInfo {
 	found := TokenInfo{ServiceAccount: account, Name: name}
-	_, _ = tokensOf(ctx, c, account, func(t TokenInfo) error {
+	_, _ = tokensOf(ctx, c, account, account+"/"+name, func(t TokenInfo) error {
 		if t.Name == name && t.Type == "index" {
 			found = t
 		}

@@ -15,6 +15,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/internal/errcode"
 )
 
 // TokenInfo is a token in the output of -o json.
@@ -99,37 +100,51 @@ an enrolled token, it is the machine's address, and who was given the enrollment
 	output := cli.OutputFlag(cmd.Flags()).WithCSV()
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		selected := cli.Select(args)
+		filter := jetonclient.TokenFilter{
+			Match: selected.Match(), UnusedFor: unused.Duration(), Imported: imported, CreatedBy: createdBy,
+			ExpiresWithin: expiring.Duration(), OrAtRisk: expiring != "", // for the warnings after the list
+		}
 		switch {
 		case imported && expiring != "":
 			return cli.UsageErrorf("give either --imported or --expiring")
 		case imported && cmd.Flags().Changed("created-by"):
 			return cli.UsageErrorf("give either --imported or --created-by")
-		case cmd.Flags().Changed("created-by"):
-			return listCreatedBy(ctx, p, c, output, creatorFilter{createdBy, selected, unused, expiring})
+		case createdBy == "" && cmd.Flags().Changed("created-by"):
+			return cli.UsageErrorf("--created-by is empty: give the name of a user, a person or a service account")
+		case expiring != "" && filter.ExpiresWithin <= 0:
+			return errExpiringTooShort
+		case unused != "" && (filter.UnusedFor == 0 || createdBy != "" && filter.UnusedFor < time.Hour): // to the client, 0 means all tokens
+			return errUnusedTooShort
+		case createdBy != "":
+			return listCreatedBy(ctx, p, c, output, selected, filter)
 		case imported:
-			return listImported(ctx, p, c, output, selected, string(unused))
+			return listImported(ctx, p, c, output, selected, filter)
 		case expiring != "":
-			return listExpiring(ctx, p, c, output, selected, string(unused), expiring.Duration())
+			return listExpiring(ctx, p, c, output, selected, filter)
 		case selected.Account() != "":
-			return listTokensOf(ctx, p, c, output, selected, string(unused))
+			return listTokensOf(ctx, p, c, output, selected, filter)
 		}
 		if output.Value == "csv" || selected.NamesBuiltIn() {
 			p.Notef("file tokens are not in this list; name an account to see its file tokens")
 		}
 		list := newTokenListing(p, c, output, selected, TokenHeader, TokenInfo.QualifiedRow)
-		return list.finish(list.explained(ctx, IndexTokens(ctx, c, string(unused), list.add)))
+		_, err := findTokens(ctx, c, filter, list.add)
+		return list.finish(list.explained(ctx, err))
 	})
 	return cmd
 }
 
-func listTokensOf(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, selected cli.Selection, unused string) (err error) {
+func listTokensOf(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, selected cli.Selection, filter jetonclient.TokenFilter) (err error) {
 	account := selected.Account()
 	list := newTokenListing(p, c, output, selected, TokenHeader, TokenInfo.row, [2]string{"service_account", account})
 	var asked nodesAsked
-	if unused == "" {
-		asked, err = tokensOf(ctx, c, account, list.add)
-	} else {
-		err = IndexTokens(ctx, c, unused, list.add)
+	switch {
+	case filter.UnusedFor != 0:
+		_, err = findTokens(ctx, c, filter, list.add)
+	case filter.Match == account:
+		asked, err = tokensOf(ctx, c, account, "", list.add)
+	default:
+		asked, err = tokensOf(ctx, c, account, filter.Match, list.add)
 	}
 	if err = list.explained(ctx, err); err == nil && asked.Failed > 0 {
 		p.Notef("jeton: %d of %d nodes did not answer; their file tokens are missing from this list", asked.Failed, asked.Total)
@@ -142,12 +157,10 @@ func listTokensOf(ctx context.Context, p *cli.Program, c *cli.Client, output *cl
 }
 
 // listExpiring lists the selected tokens that expire within a time.
-func listExpiring(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, selected cli.Selection, unused string, within time.Duration) error {
-	if within <= 0 {
-		return errExpiringTooShort
-	}
+func listExpiring(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, selected cli.Selection, filter jetonclient.TokenFilter) error {
+	within := filter.ExpiresWithin
 	list := newTokenListing(p, c, output, selected, TokenHeader, TokenInfo.QualifiedRow)
-	err := IndexTokens(ctx, c, unused, func(t TokenInfo) error {
+	_, err := findTokens(ctx, c, filter, func(t TokenInfo) error {
 		switch {
 		case !selected.Has(t.qualifiedName()):
 		case t.ExpiresWithin(within):
@@ -174,15 +187,10 @@ func (t TokenInfo) ExpiresWithin(d time.Duration) bool {
 }
 
 // listImported lists the selected tokens with an imported key.
-func listImported(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, selected cli.Selection, unused string) error {
-	var report jetonclient.TokenReport
-	imported := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
-		return c.API.ImportedTokens(ctx, unused, &report)
-	}
+func listImported(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, selected cli.Selection, filter jetonclient.TokenFilter) error {
 	list := newTokenListing(p, c, output, selected, importedHeader, TokenInfo.importedRow)
 	uncertain := false
-	err := cli.Each(ctx, c, imported, func(token jetonclient.Token) error {
-		t := indexToken(token)
+	report, err := findTokens(ctx, c, filter, func(t TokenInfo) error {
 		uncertain = uncertain || t.keyUseUncertain() && selected.Has(t.qualifiedName())
 		return list.add(t)
 	})
@@ -203,13 +211,16 @@ func noteMissingUses(p *cli.Program, nodes []string) {
 type nodesAsked struct{ Total, Failed int }
 
 // tokensOf yields the tokens of an account: the index tokens, then the file tokens, each sorted
-// by name.
-func tokensOf(ctx context.Context, c *cli.Client, account string, yield func(TokenInfo) error) (nodesAsked, error) {
+// by name. A node of an earlier release cannot apply match, so the caller must check each name.
+func tokensOf(ctx context.Context, c *cli.Client, account, match string, yield func(TokenInfo) error) (nodesAsked, error) {
 	var report jetonclient.TokenReport
 	list := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
-		return c.API.ClusterTokens(ctx, account, &report)
+		return c.API.MatchingClusterTokens(ctx, account, match, &report)
 	}
 	err := cli.EachSorted(ctx, c, list, func(t jetonclient.Token) string { return t.Name }, func(t jetonclient.Token) error { return yield(indexToken(t)) })
+	if match != "" && cli.HasCode(err, errcode.UnknownParameter) {
+		return tokensOf(ctx, c, account, "", yield)
+	}
 	for _, name := range slices.Sorted(maps.Keys(report.Files.ByName)) {
 		if err == nil {
 			err = yield(TokenInfo{ServiceAccount: account, Name: name, Type: "file", Nodes: report.Files.ByName[name].Nodes})
@@ -221,13 +232,23 @@ func tokensOf(ctx context.Context, c *cli.Client, account string, yield func(Tok
 // IndexTokens yields the tokens of all accounts, without file tokens. If unused is a time, it
 // yields only those that nobody has used for it.
 func IndexTokens(ctx context.Context, c *cli.Client, unused string, yield func(TokenInfo) error) error {
-	if unused != "" && cli.APITime(unused).Duration() == 0 { // to the client, 0 means all tokens
-		return errUnusedTooShort
-	}
+	_, err := findTokens(ctx, c, jetonclient.TokenFilter{UnusedFor: cli.APITime(unused).Duration()}, yield)
+	return err
+}
+
+// findTokens yields the index tokens that a filter selects. A node of an earlier release cannot apply Match and
+// ExpiresWithin, so the caller must check both.
+func findTokens(ctx context.Context, c *cli.Client, filter jetonclient.TokenFilter, yield func(TokenInfo) error) (jetonclient.TokenReport, error) {
+	var report jetonclient.TokenReport
 	list := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
-		return c.API.AllTokens(ctx, cli.APITime(unused).Duration())
+		return c.API.FindTokens(ctx, filter, &report)
 	}
-	return cli.Each(ctx, c, list, func(t jetonclient.Token) error { return yield(indexToken(t)) })
+	err := cli.Each(ctx, c, list, func(t jetonclient.Token) error { return yield(indexToken(t)) })
+	wider := jetonclient.TokenFilter{UnusedFor: filter.UnusedFor, Imported: filter.Imported, CreatedBy: filter.CreatedBy}
+	if filter != wider && cli.HasCode(err, errcode.UnknownParameter) {
+		return findTokens(ctx, c, wider, yield)
+	}
+	return report, err
 }
 
 var TokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "PREVIOUS SECRET UNTIL", "GIVEN TO", "ONLY ROLES" + cli.OptionalColumn}

@@ -24,7 +24,7 @@ Uses are recorded by the hour, and shown after about a minute.`,
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		var found *TokenInfo
-		asked, err := tokensOf(ctx, c, args[0], func(t TokenInfo) error {
+		asked, err := tokensOf(ctx, c, args[0], args[0]+"/"+args[1], func(t TokenInfo) error {
 			if t.Name == args[1] && found == nil { // the cluster's token comes before a file token of the same name
 				found = &t
 			}

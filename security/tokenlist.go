@@ -1,0 +1,106 @@
+package security
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/fsm"
+	"jeton/security/internal/lifetime"
+	"jeton/security/internal/listing"
+)
+
+// TokenFilter selects the index-backed tokens that meet all of its conditions. The zero value selects all tokens.
+type TokenFilter struct {
+	Match         string        // a namespace, an account or NAMESPACE/SERVICE/NAME; * matches any characters
+	UnusedFor     time.Duration // neither used nor created within this time, which is at least 1 h
+	ExpiresWithin time.Duration // as in TokenSearch
+	OrAtRisk      bool          // ExpiresWithin also selects tokens with a previous secret in use, or with a second holder
+	Imported      bool          // as in TokenSearch
+	CreatedBy     *string       // who was given the secret or the previous secret; the name is as in LeftBehind
+}
+
+func (f TokenFilter) selects(state *fsm.State, t *fsm.ServiceToken, now time.Time) bool {
+	search := TokenSearch{Imported: f.Imported, ExpiresWithin: f.ExpiresWithin}
+	if f.OrAtRisk && (OldValueInUse(t, now) || t.Renewal != nil && t.Renewal.SecondHolder.At != 0) {
+		search.ExpiresWithin = 0
+	}
+	return search.selects(state, t, now)
+}
+
+// TokenList has the tokens that a TokenFilter selects.
+type TokenList struct {
+	Count           int
+	Tokens          iter.Seq[TokenInfo] // sorted by account and name; read from the state on the way
+	UsesMissingFrom []string            // as in ImportedTokens; nil without Imported
+	Incomplete      []string            // as in CreatorsTokens; nil without CreatedBy
+}
+
+// ListTokens lists the selected tokens that the caller may see. It skips the accounts that Match rules out before its
+// first star.
+func (s *Service) ListTokens(ctx context.Context, who Identity, f TokenFilter) (list TokenList, err error) {
+	visible, err := s.checkAllCredentials(ctx, who)
+	if err != nil {
+		return list, err
+	}
+	var creator *creatorSearch
+	if f.CreatedBy != nil {
+		if creator, err = s.findCreator(ctx, who, visible, *f.CreatedBy, f.Match); err != nil {
+			return list, err
+		}
+		list.Incomplete = creator.incomplete
+	}
+	if f.Imported {
+		list.UsesMissingFrom = s.gatherUses(ctx)
+	} else {
+		s.gatherForUnused(ctx, f.UnusedFor)
+	}
+	state, unused, err := s.unusedIn(ctx, f.UnusedFor)
+	if err != nil {
+		return list, err
+	}
+	now, pattern := s.now(), listing.NewTokenPattern(f.Match)
+	listed := func(t *fsm.ServiceToken) bool {
+		return unused(lifetime.LastTouched(t)) && f.selects(state, t, now) && (creator == nil || creator.received(t))
+	}
+	var accounts []string // that have listed tokens
+	for t := range visible.matching(state, pattern) {
+		if !listed(t) {
+			continue
+		}
+		if list.Count++; len(accounts) == 0 || accounts[len(accounts)-1] != t.Account {
+			accounts = append(accounts, t.Account)
+		}
+	}
+	stillSent := s.stillSent(ctx, state, now)
+	list.Tokens = func(yield func(TokenInfo) bool) {
+		for t := range pattern.Tokens(state, accounts...) {
+			if !listed(t) {
+				continue
+			}
+			info := tokenInfo(state, t, now)
+			if info.ExpiredInUse = stillSent(t); !yield(info) {
+				return
+			}
+		}
+	}
+	return list, nil
+}
+
+// matching yields the visible tokens that the pattern selects.
+func (v visible) matching(state *fsm.State, pattern listing.TokenPattern) iter.Seq[*fsm.ServiceToken] {
+	accounts := slices.DeleteFunc(pattern.Accounts(state), func(principal string) bool { return !v.has(principal) })
+	return pattern.Tokens(state, accounts...)
+}
+
+// gatherForUnused records the latest uses before a list of unused tokens is made, because people revoke those tokens.
+func (s *Service) gatherForUnused(ctx context.Context, unusedFor time.Duration) {
+	if unusedFor < minUnused { // there is no filter, or unusedIn will refuse it
+		return
+	}
+	if missing := s.gatherUses(ctx); missing != nil {
+		Warn(ctx, "no answer from "+strings.Join(missing, ", ")+", so uses there in the last minute are missing")
+	}
+}
