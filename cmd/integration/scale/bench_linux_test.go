@@ -27,13 +27,14 @@ var (
 	chosen      = flag.String("scale.rows", "", "measure only the rows that match this regular expression")
 )
 
-// A row runs in both clusters in rotation, until it has reached both minimums.
+// A row runs in both clusters in rotation. A costly row stops early, once the larger cluster has used rowTime of
+// the processor.
 const (
-	minRounds = 5
-	minTime   = 700 * time.Millisecond
+	minRounds, maxRounds = 3, 15
+	rowTime              = 3 * time.Second
 )
 
-// BenchmarkScale prints the median costs of each row, and fails if a row misses its aim.
+// BenchmarkScale prints the costs of each row, and fails if a row misses its aim.
 func BenchmarkScale(b *testing.B) {
 	if *programPath == "" {
 		b.Skip("make scale runs it")
@@ -49,12 +50,13 @@ func BenchmarkScale(b *testing.B) {
 	}
 	provider, s := signintest.NewProvider(b), size{*tokens, *tokens / 100}
 	small, large := startSubject(b, provider, s), startSubject(b, provider, s.tenfold())
+	small.waitIdle(b)
+	large.waitIdle(b)
 	fmt.Printf("%-54s%27s%27s%27s  aims\n", fmt.Sprintf("%d and %d tokens", s.tokens, s.tenfold().tokens), "kB, growth", "command ms, growth", "node ms, growth")
 	for _, r := range measured {
-		small.waitIdle(b)
-		large.waitIdle(b)
 		var few, many samples
-		for began := time.Now(); len(few.kB) < minRounds || time.Since(began) < minTime; {
+		began := large.totalTime(b)
+		for round := 0; round < minRounds || round < maxRounds && large.totalTime(b)-began < rowTime; round++ {
 			small.measure(b, r, &few)
 			large.measure(b, r, &many)
 		}
@@ -71,12 +73,11 @@ func BenchmarkScale(b *testing.B) {
 // samples has an element for each run. Processor times are in milliseconds.
 type samples struct{ kB, command, node []float64 }
 
-// growth has the medians of one cost in the two clusters.
+// growth has one cost in the two clusters.
 type growth struct{ few, many float64 }
 
-func growthOf(few, many []float64) growth { return growth{median(few), median(many)} }
-
-func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
+// growthOf takes the cheapest runs, because a node's background work and a busy machine only add to a cost.
+func growthOf(few, many []float64) growth { return growth{slices.Min(few), slices.Min(many)} }
 
 func (g growth) exceeds(factor float64) bool { return g.many > factor*g.few }
 
@@ -126,12 +127,12 @@ func startSubject(b *testing.B, provider *signintest.Provider, records size) *su
 	return s
 }
 
-// waitIdle waits for the work that filling or an earlier row has left, such as a snapshot or a garbage collection.
+// waitIdle waits for the work that filling has left, such as a snapshot.
 func (s *subject) waitIdle(b *testing.B) {
 	testkit.Eventually(b, "the node to be idle", func() bool {
 		before := s.nodeTime(b)
-		time.Sleep(50 * time.Millisecond)
-		return s.nodeTime(b)-before < time.Millisecond
+		time.Sleep(time.Second)
+		return s.nodeTime(b)-before < 20*time.Millisecond
 	})
 }
 
@@ -141,6 +142,8 @@ func (s *subject) measure(b *testing.B, r row, into *samples) {
 	into.node = append(into.node, (s.nodeTime(b)-node).Seconds()*1000)
 	into.command = append(into.command, (s.commandTime-command).Seconds()*1000)
 }
+
+func (s *subject) totalTime(b *testing.B) time.Duration { return s.commandTime + s.nodeTime(b) }
 
 // nodeTime returns the processor time that the node has used.
 func (s *subject) nodeTime(b *testing.B) time.Duration {
