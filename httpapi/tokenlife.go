@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bytes"
 	"context"
 	"iter"
 	"time"
@@ -130,7 +131,19 @@ func (s *server) allCredentials(ctx context.Context, r *request) (answer, error)
 	return long(body), err
 }
 
-// credentialsOf is an array of tokens with their accounts.
+// credentialsOf is an array of tokens with their accounts. It reuses its memory, because each garbage collection
+// during a long list would read the whole state.
 func credentialsOf(tokens iter.Seq[security.TokenInfo]) part {
-	return arrayOf(tokens, func(t security.TokenInfo) accountCredential { return accountCredential{t.Account, t.Name, t} })
+	var shown accountCredential
+	var buffer bytes.Buffer
+	write := func(w writer) error {
+		buffer.Reset()
+		value, err := encodeIn(&buffer, &shown)
+		_, _ = w.Write(value)
+		return err
+	}
+	return arrayOf(tokens, func(t security.TokenInfo) part {
+		shown = accountCredential{t.Account, t.Name, t}
+		return write
+	})
 }
