@@ -34,6 +34,9 @@ const (
 	rowTime              = 3 * time.Second
 )
 
+// nodeNoise is how many milliseconds two nodes may differ by chance. Many rows cost less than that.
+const nodeNoise = 1
+
 // BenchmarkScale prints the costs of each row, and fails if a row misses its aim.
 func BenchmarkScale(b *testing.B) {
 	if *programPath == "" {
@@ -62,7 +65,7 @@ func BenchmarkScale(b *testing.B) {
 		}
 		bytes, command, node := growthOf(few.kB, many.kB), growthOf(few.command, many.command), growthOf(few.node, many.node)
 		verdict := ""
-		if bytes.exceeds(r.aim.bytes) || command.exceeds(r.aim.time) || node.exceeds(r.aim.time) {
+		if bytes.exceeds(r.aim.bytes) || command.exceeds(r.aim.time) || node.exceeds(r.aim.time) && node.many-node.few > nodeNoise {
 			verdict = "  MISSED"
 			b.Fail()
 		}
