@@ -3,16 +3,25 @@ package httpapi
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 
 	"jeton/internal/resource"
 	"jeton/internal/rolemapping"
+	"jeton/security"
 )
 
 // roleMappings responds as Elasticsearch does, with an object that has each mapping by its name.
 func (s *server) roleMappings(ctx context.Context, r *request) (answer, error) {
-	records, err := s.security.Records(ctx, r.who, resource.RoleMappings, nil)
 	names, body := r.names("name"), object{}
+	var only resource.Name
+	if len(names) == 1 {
+		only = resource.Name(names)
+	}
+	records, err := s.security.Records(ctx, r.who, resource.RoleMappings, only)
+	if _, missing := errors.AsType[*security.NotFoundError](err); missing {
+		err = nil // the response is an empty object
+	}
 	for _, record := range records {
 		if names != nil && !slices.Contains(names, record.Name) {
 			continue
