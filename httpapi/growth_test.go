@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -49,6 +51,7 @@ func BenchmarkGrowth(b *testing.B) {
 					timeRequests(b, handlers[i], number, create)
 				}
 			}
+			compareLists(b, handlers, kind.list, 10*kind.few)
 			measure := func(name string, number int, requests ...string) {
 				compareSizes(b, name, func(b *testing.B, size int) time.Duration {
 					return timeRequests(b, handlers[size], number, requests...)
@@ -63,23 +66,33 @@ func BenchmarkGrowth(b *testing.B) {
 				measure("page", 0, search+` {"from":200,"size":50}`)
 				measure("page-after", 0, search+` {"sort":"`+kind.key+`","search_after":["a"],"size":50}`)
 			}
-			// A long request is interrupted by other processes more often than a short one, so lists
-			// are measured in processor time. Both sizes list the same number of objects in all, so
-			// that they pay alike for garbage collection.
-			compareSizes(b, "list", func(b *testing.B, size int) time.Duration {
-				times, start := []int{10, 1}[size], processorTime()
-				for range times {
-					request, client := httptest.NewRequest(http.MethodGet, kind.list, nil), &discard{header: http.Header{}}
-					request.Header.Set("Authorization", asElastic)
-					if handlers[size].ServeHTTP(client, request); client.bytes < 10*kind.few {
-						b.Fatalf("the list has only %d bytes", client.bytes)
-					}
-				}
-				return (processorTime() - start) / time.Duration(times)
-			})
 		})
 	}
 	b.Run("access-tokens", growAccessTokens)
+}
+
+// compareLists measures processor time, because other processes interrupt a long request more often than a short one.
+func compareLists(b *testing.B, handlers [2]*Handler, path string, minBytes int) {
+	list := func(b *testing.B, size, times int) time.Duration {
+		start := processorTime()
+		for range times {
+			request, client := httptest.NewRequest(http.MethodGet, path, nil), &discard{header: http.Header{}}
+			request.Header.Set("Authorization", asElastic)
+			if handlers[size].ServeHTTP(client, request); client.bytes < minBytes {
+				b.Fatalf("the list has only %d bytes", client.bytes)
+			}
+		}
+		return (processorTime() - start) / time.Duration(times)
+	}
+	// A node parses each role when it first reads that role, so a first list is comparable only with a first list.
+	// It is a single sample, which one garbage collection would distort.
+	percent := debug.SetGCPercent(-1)
+	first := [2]time.Duration{list(b, 0, 1), list(b, 1, 1)}
+	debug.SetGCPercent(percent)
+	runtime.GC()
+	b.Run("first-list", func(b *testing.B) { reportSizes(b, first[:1], first[1:]) })
+	// Both sizes list the same number of objects in all, so that they pay alike for garbage collection.
+	compareSizes(b, "list", func(b *testing.B, size int) time.Duration { return list(b, size, []int{50, 5}[size]) })
 }
 
 // growAccessTokens measures an account that has 1,000 or 10,000 access tokens from another secret.
@@ -117,12 +130,16 @@ func compareSizes(b *testing.B, name string, timed func(b *testing.B, size int) 
 				took[size] = append(took[size], timed(b, size))
 			}
 		}
-		few, many := medianMicros(took[0]), medianMicros(took[1])
-		b.ReportMetric(0, "ns/op")
-		b.ReportMetric(few, "µs-few")
-		b.ReportMetric(many, "µs-many")
-		b.ReportMetric(many/few, "ratio")
+		reportSizes(b, took[0], took[1])
 	})
+}
+
+func reportSizes(b *testing.B, small, large []time.Duration) {
+	few, many := medianMicros(small), medianMicros(large)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(few, "µs-few")
+	b.ReportMetric(many, "µs-many")
+	b.ReportMetric(many/few, "ratio")
 }
 
 // timeRequests sends requests of the form "METHOD PATH BODY", with the number in place of #.
