@@ -35,6 +35,9 @@ type Finding struct {
 	Page     string   `json:"-"` // the console's page with the details
 
 	state State // what Services become, unless the finding is a notice
+	// beyondSample counts the tokens that this finding stands for, because a Sample had no room for them.
+	beyondSample int
+	others       string // the line about the similar findings that Shorten has left out
 }
 
 // Effect is a consequence of a finding's cause. It has the code that it would have as a separate finding.
@@ -59,7 +62,7 @@ func (f Finding) Lines() []string {
 	for _, e := range f.Effects {
 		lines = append(lines, e.Text)
 	}
-	return append(lines, f.Dismissal)
+	return append(lines, f.Dismissal, f.others)
 }
 
 // Sentence returns the finding as one line. It leaves out the title, unless the cause refers to it.

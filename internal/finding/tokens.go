@@ -2,6 +2,7 @@ package finding
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"jeton/fsm"
@@ -11,6 +12,8 @@ import (
 const (
 	// Soon is how long before its expiry a token or a certificate needs attention.
 	Soon = 7 * 24 * time.Hour
+	// ListedBeforeExpiry is how long before its expiry jeton status lists a token.
+	ListedBeforeExpiry = 30 * 24 * time.Hour
 	// UnusedFor is how long a token or a trust may be unused. UnusedText is that time as flags take it.
 	UnusedFor, UnusedText = 90 * 24 * time.Hour, "90d"
 	// SampleSize is how many tokens with the same trouble get separate findings.
@@ -26,6 +29,8 @@ type Tokens struct {
 	ExpiringSoon  int    `json:"expiring_soon"`
 	Unused        int    `json:"unused"`
 	Imported      int    `json:"imported"`
+	// Expiring counts the tokens that expire within ListedBeforeExpiry. Earlier releases do not send it.
+	Expiring int `json:"expiring_within_30_days,omitempty"`
 }
 
 // Add counts a token under each finding that applies to it.
@@ -39,6 +44,9 @@ func (all *Tokens) Add(t Token, now time.Time) {
 	}
 	if t.PreviousInUse && t.SecondHolder.At == 0 { // a second holder may be an attacker, who must not get the new secret
 		all.PreviousInUse.add(t)
+	}
+	if t.ExpiresWithin(ListedBeforeExpiry, now) {
+		all.Expiring++
 	}
 	if t.RotationDue(now) {
 		all.ExpiringSoon++
@@ -140,8 +148,12 @@ func (a *assessment) checkTokens() {
 		{a.Tokens.Imported, Notice, "imported_keys", "imported keys remain", "imported keys that were not rotated yet", "rotate each token " + onlyOnce, "--imported", "imported"},
 	} {
 		if kind.n > 0 {
-			a.add(Finding{Code: kind.code, Severity: kind.severity, Title: kind.title, Cause: fmt.Sprint(kind.cause, ": ", kind.n),
-				Remedy: kind.remedy, Command: a.Command("jeton token list", kind.flags), Page: "tokens?show=" + kind.show})
+			f := Finding{Code: kind.code, Severity: kind.severity, Title: kind.title, Cause: fmt.Sprint(kind.cause, ": ", kind.n),
+				Remedy: kind.remedy, Command: a.Command("jeton token list", kind.flags), Page: "tokens?show=" + kind.show}
+			if slices.ContainsFunc(a.found, func(sampled Finding) bool { return sampled.Code == f.Code }) {
+				f.beyondSample = kind.n
+			}
+			a.add(f)
 		}
 	}
 }

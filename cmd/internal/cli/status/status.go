@@ -4,7 +4,6 @@ package status
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -39,11 +38,8 @@ type clusterStatus struct {
 	Services map[string]finding.Verdict `json:"services"`
 }
 
-const (
-	// How many expiring tokens are shown: a table is for people, JSON for programs.
-	maxExpiringRows = 1000
-	maxExpiring     = 150_000
-)
+// maxExpiring bounds the expiring tokens with --all and in JSON.
+const maxExpiring = 150_000
 
 func StatusCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
@@ -53,27 +49,34 @@ func StatusCommand(p *cli.Program) *cobra.Command {
 		Long: `Show the nodes, the cluster's health, what needs attention, and the tokens that expire
 within 30 days.
 
+The text has at most 60 lines. If more would be needed, similar findings are grouped,
+and long lists are replaced by a count. --all and -o json show everything.
+
 The exit code is 0 whatever the status is. Use 'jeton health' in scripts.`,
 		Args: cobra.NoArgs,
 	}
+	all := cmd.Flags().Bool("all", false, "show every node, finding and expiring token, however long the text becomes")
 	output := cli.OutputFlag(cmd.Flags())
 	f.Register(cmd.Flags())
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		limit := maxExpiringRows
-		if output.Value == "json" {
-			limit = maxExpiring
-		}
-		s, err := getStatus(ctx, c, limit)
+		s, err := getStatus(ctx, c, *all || output.Value == "json")
 		if err != nil {
 			return err
 		}
-		return p.Print(output, s, s.write)
+		return p.Print(output, s, func(w io.Writer) (err error) {
+			if *all {
+				_, err = io.WriteString(w, s.text(c, selection{s.Nodes, s.Findings, s.Expiring}))
+			} else {
+				_, err = io.WriteString(w, s.shortText(c))
+			}
+			return err
+		})
 	})
 	return cmd
 }
 
-// getStatus lists at most limit expiring tokens.
-func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, error) {
+// getStatus gets only the expiring tokens that shortText can show, unless all is set.
+func getStatus(ctx context.Context, c *cli.Client, all bool) (clusterStatus, error) {
 	s := clusterStatus{Attention: []string{}, Expiring: []tokens.TokenInfo{}}
 	g, err := getFacts(ctx, c)
 	if err != nil {
@@ -86,7 +89,7 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 		}
 	}
 	if g.Facts.Has(finding.OfTokens) {
-		if err := s.readTokens(ctx, c, &g, limit); cli.IsStatus(err, http.StatusForbidden) {
+		if err := s.readTokens(ctx, c, &g, all); cli.IsStatus(err, http.StatusForbidden) {
 			g.Facts.Forbidden = append(g.Facts.Forbidden, finding.OfTokens)
 		} else if err != nil {
 			g.Facts.Failed(finding.OfTokens, err.Error())
@@ -106,7 +109,14 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 
 // readTokens lists the expiring tokens. It reads all tokens only if the node cannot select them.
 // If the list is cut off, it still reports what it has seen.
-func (s *clusterStatus) readTokens(ctx context.Context, c *cli.Client, g *gathered, limit int) error {
+func (s *clusterStatus) readTokens(ctx context.Context, c *cli.Client, g *gathered, all bool) error {
+	limit := maxLines
+	if all {
+		limit = maxExpiring
+	} else if g.Facts.Tokens.Expiring > limit { // finding the next tokens would download all of them
+		s.ExpiringTotal = g.Facts.Tokens.Expiring
+		return nil
+	}
 	keepNext := func() {
 		slices.SortFunc(s.Expiring, func(a, b tokens.TokenInfo) int {
 			return cmp.Or(cmp.Compare(a.Expires, b.Expires), cmp.Compare(a.ServiceAccount, b.ServiceAccount), cmp.Compare(a.Name, b.Name))
@@ -133,43 +143,4 @@ func (s *clusterStatus) readTokens(ctx context.Context, c *cli.Client, g *gather
 		}
 	}
 	return tokens.IndexTokens(ctx, c, "", add)
-}
-
-func (s clusterStatus) write(w io.Writer) error {
-	subject, tally := "cluster "+cli.Visible(s.ClusterName), s.Findings.Tally()
-	if s.Status == "green" && len(s.Findings.Of(finding.Critical)) > 0 {
-		subject, tally = subject+" has "+tally+"; the health of its nodes", ""
-	}
-	fmt.Fprintf(w, "%s is %s, and its leader is %s\n", subject, cli.Visible(s.Status), cli.Visible(cmp.Or(s.Leader, "unknown")))
-	if tally != "" {
-		fmt.Fprintf(w, "it has %s\n", tally)
-	}
-	fmt.Fprintln(w)
-	t := cli.Table{Header: []string{"NODE", "ROLE", "STATE", "VERSION", "HTTP"}}
-	for _, n := range s.Nodes {
-		t.Rows = append(t.Rows, []string{n.Name, n.Role, n.State, n.Version, n.HTTPAddress})
-	}
-	if err := t.Write(w); err != nil {
-		return err
-	}
-	if s.Guards != nil && s.Guards.Total > 0 {
-		fmt.Fprintf(w, "\n%s\n", s.Guards)
-	}
-	if s.Guards != nil && len(s.Guards.Outages) > 0 {
-		fmt.Fprintf(w, "\n%s\n", s.Guards.OutageLine())
-	}
-	cli.WriteFindings(w, s.Findings)
-	if len(s.Expiring) == 0 {
-		return nil
-	}
-	fmt.Fprint(w, "\ntokens that expire within 30 days:")
-	if s.ExpiringTotal > len(s.Expiring) {
-		fmt.Fprintf(w, " %d, of which the next %d are shown; 'jeton token list --expiring 30d' lists them all", s.ExpiringTotal, len(s.Expiring))
-	}
-	fmt.Fprintln(w)
-	t = cli.Table{Header: tokens.TokenHeader}
-	for _, token := range s.Expiring {
-		t.Rows = append(t.Rows, token.QualifiedRow())
-	}
-	return t.Write(w)
 }
