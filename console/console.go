@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"jeton/admin"
+	"jeton/internal/finding/gather"
 	"jeton/internal/oidc"
 	"jeton/internal/resource"
 	"jeton/internal/text/safetext"
@@ -43,6 +44,7 @@ type console struct {
 	Config
 	pages  pageTemplates
 	routes []route
+	scans  gather.SharedScans
 }
 
 // root is the path of the first page.

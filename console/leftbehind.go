@@ -14,7 +14,9 @@ func (c *console) leftBehind(r *request) (view, error) {
 	data := struct {
 		Name, Who string // Who is a principal, if the request has one
 		remedy.LeftBehind
-	}{person.Plain(name), strings.TrimPrefix(name, person.LocalPrefix), left}
+		pager
+	}{person.Plain(name), strings.TrimPrefix(name, person.LocalPrefix), left, pagerOf(r, "left-behind", "user")}
+	data.Credentials = pageOf(&data.pager, left.Credentials, nil)
 	return view{"left-behind", "Left behind by " + data.Name, data}, err
 }
 

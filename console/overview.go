@@ -36,7 +36,7 @@ type total struct {
 const fileComparisonAge = 15 * time.Second
 
 func (c *console) gatherer(r *request) *gather.Gatherer {
-	return &gather.Gatherer{Admin: c.Admin, Security: c.Security, Who: r.who, FilesAge: fileComparisonAge}
+	return &gather.Gatherer{Admin: c.Admin, Security: c.Security, Who: r.who, FilesAge: fileComparisonAge, Scans: &c.scans}
 }
 
 func (c *console) overview(r *request) (view, error) {

@@ -71,6 +71,9 @@ func pageOf[T any](p *pager, rows []T, columns orders[T]) []T {
 	return rows[min(p.from(), p.Total):p.Last()]
 }
 
+// firstRows returns the beginning of a list that has no pages. The page must say how to see the other rows.
+func firstRows[T any](rows []T) []T { return rows[:min(len(rows), pageSize)] }
+
 // pageOfSearch is pageOf for the rows that search has selected.
 func pageOfSearch[T any](p *pager, rows []T, total int, columns orders[T]) []T {
 	if p.column != "" {
@@ -78,6 +81,13 @@ func pageOfSearch[T any](p *pager, rows []T, total int, columns orders[T]) []T {
 	}
 	p.Total = total
 	return rows
+}
+
+// appendNames extends a list that has several sections, and returns the names that fall on the page.
+func (p *pager) appendNames(names []string) []string {
+	from := p.from() - p.Total
+	p.Total += len(names)
+	return names[min(max(0, from), len(names)):min(max(0, from+pageSize), len(names))]
 }
 
 // First and Last are the numbers of the page's rows.

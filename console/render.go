@@ -20,6 +20,7 @@ import (
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/shell"
 	"jeton/security"
+	"jeton/security/service"
 )
 
 // staticPath changes with the files, so that browsers may keep them.
@@ -101,8 +102,12 @@ func parseLayout(now func() time.Time) *template.Template {
 		"commandWith":  shell.CommandWithFlags,
 		"quote":        shell.Quote,
 		// Long lists are folded.
-		"first": func(n int, names []string) []string { return names[:min(n, len(names))] },
-		"after": func(n int, names []string) []string { return names[min(n, len(names)):] },
+		"first":       func(n int, names []string) []string { return names[:min(n, len(names))] },
+		"after":       func(n int, names []string) []string { return names[min(n, len(names)):] },
+		"firstItems":  firstRows[string],
+		"firstGrants": firstRows[service.Grant],
+		"firstCalls":  firstRows[service.Calls],
+		"firstGuards": firstRows[service.Guard],
 		"contact": func(d time.Duration) string {
 			if d < time.Second {
 				return "now"

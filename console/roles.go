@@ -153,10 +153,19 @@ func (c *console) role(r *request) (view, error) {
 	if !stored && (hasToken(role.Name) || account.CheckName("role", role.Name) != nil) {
 		return view{}, absent("role", role.Name)
 	}
-	return view{"role", role.Name, struct {
-		Row    roleRow
-		Stored bool
-	}{role, stored}}, nil
+	data := struct {
+		Row     roleRow
+		Stored  bool
+		Holders security.Holders // on this page
+		pager
+	}{Row: role, Stored: stored, pager: pagerOf(r, "role", "role")}
+	if h := role.Holders; h != nil {
+		data.Holders = security.Holders{
+			Accounts: data.appendNames(h.Accounts), Users: data.appendNames(h.Users),
+			RoleMappings: data.appendNames(h.RoleMappings), FileUsers: data.appendNames(h.FileUsers),
+		}
+	}
+	return view{"role", role.Name, data}, nil
 }
 
 func roleLink(name string) string { return root + "role?" + url.Values{"role": {name}}.Encode() }

@@ -27,6 +27,8 @@ type Gatherer struct {
 	Who      security.Identity
 	// FilesAge is how old the comparison of the nodes' files may be.
 	FilesAge time.Duration
+	// Scans, if set, shares the scan of the tokens with other requests.
+	Scans *SharedScans
 	// TakeTurn, if set, waits until the scan of all tokens may use a core.
 	TakeTurn func(ctx context.Context, caller string) (done func(), err error)
 
@@ -150,22 +152,12 @@ func (g *Gatherer) readTokens(ctx context.Context) error {
 		}
 		defer done()
 	}
-	_, tokens, err := g.Security.AllCredentialsSeq(ctx, g.Who, 0)
+	scan, err := g.Security.ScanTokens(ctx, g.Who)
 	if err != nil {
 		return err
 	}
-	now := g.Security.Now()
-	for t := range tokens {
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		g.Facts.Tokens.Add(finding.Token{
-			Account: t.Account, Name: t.Name, Created: t.Created, LastUsed: t.LastUsed, Expires: t.Expires, ExpiredInUse: t.ExpiredInUse, Imported: t.Imported,
-			PreviousLastUsed: t.PreviousLastUsed, PreviousUntil: t.PreviousUntil, PreviousInUse: t.PreviousInUse, Renewable: t.Renewable, RenewalOverdue: t.RenewalOverdue,
-			Enrolled: t.Enrollment.At != 0, AwaitsEnrollment: t.Enrollment.Awaited, SecondHolder: t.SecondHolder,
-		}, now)
-	}
-	return nil
+	g.Facts.Tokens = g.Scans.summarize(ctx, scan, g.Security.Now())
+	return ctx.Err()
 }
 
 func (g *Gatherer) readIssuers(ctx context.Context) (err error) {

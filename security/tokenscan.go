@@ -1,0 +1,64 @@
+package security
+
+import (
+	"context"
+	"crypto/sha256"
+	"iter"
+
+	"jeton/fsm"
+)
+
+// TokenScan reads the index-backed tokens that a caller may see, in one pass.
+type TokenScan struct {
+	Key    TokenScanKey
+	Count  int
+	Tokens iter.Seq[TokenInfo] // in the order of NAMESPACE/SERVICE/NAME
+}
+
+// TokenScanKey is equal for two scans at a node only if they cover the same accounts, and nothing was revoked or
+// rotated between them. Tokens may have been created, renewed or used.
+type TokenScanKey struct {
+	accounts              [sha256.Size]byte // the digest of their names; zero stands for all accounts
+	epoch, lastRevocation uint64
+}
+
+// ScanTokens authorizes and prepares a scan. It reads no token yet, so the caller can skip a scan whose result it has.
+func (s *Service) ScanTokens(ctx context.Context, who Identity) (TokenScan, error) {
+	visible, err := s.checkAllCredentials(ctx, who)
+	if err != nil {
+		return TokenScan{}, err
+	}
+	state, err := s.Fresh(ctx)
+	if err != nil {
+		return TokenScan{}, err
+	}
+	scan := TokenScan{Key: TokenScanKey{epoch: state.Epoch(), lastRevocation: state.LastRevocation()}}
+	scan.Count, scan.Key.accounts = visible.countTokens(state)
+	scan.Tokens = func(yield func(TokenInfo) bool) {
+		now := s.now()
+		stillSent := s.stillSent(ctx, state, now)
+		var t fsm.ServiceToken // a loop variable would be allocated for each token
+		for t = range visible.tokens(state, "") {
+			info := tokenInfo(state, &t, now)
+			if info.ExpiredInUse = stillSent(&t); !yield(info) {
+				return
+			}
+		}
+	}
+	return scan, nil
+}
+
+// countTokens returns the number of visible tokens, and TokenScanKey.accounts.
+func (v visible) countTokens(state *fsm.State) (count int, accounts [sha256.Size]byte) {
+	if v.all {
+		return state.ServiceTokenList("").Len(), accounts
+	}
+	var names []byte
+	for owner := range state.Owners(fsm.UsageOfTokens, "") {
+		if v.has(owner) {
+			count += state.ServiceTokenList(owner).Len()
+			names = append(names, owner+"\n"...)
+		}
+	}
+	return count, sha256.Sum256(names)
+}
