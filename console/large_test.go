@@ -3,6 +3,7 @@ package console_test
 import (
 	"crypto/sha256"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -87,5 +88,23 @@ func TestLongListsHavePagesOrSayWhatTheyLeaveOut(t *testing.T) {
 		admin.expectRows("role?role=common&page=3", `<a class="tag"`, 0, "The list ends before this page")
 		admin.expect(200, "the first 50 of 53")(admin.send("delete-role", "role=common"))
 		admin.expectRows("account?account=shop/api", `data-label="Rule"`, 50, "the first 50 of 52", "jeton account show shop/api")
+	})
+}
+
+func TestRolesAreTypedIfThereAreTooManyToList(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		for i := range 101 {
+			mustPut(t, n, fmt.Sprint("/_security/role/r", i), `{}`)
+		}
+		admin := signedIn(t, n, "elastic", nodetest.Password)
+		admin.expect(400, `value="r1, typo"`)(admin.send("create-account", "account=shop/api", "more_roles=r1, typo"))
+		admin.expect(200, "was created")(admin.send("create-user", "user=ann", "password=s3krit-password", "more_roles=r1"))
+		_, page := admin.open("user?user=ann")
+		shown := "shown=" + regexp.MustCompile(`name="shown" value="(.*?)"`).FindStringSubmatch(page)[1]
+		admin.expect(400, "must end with a quote")(admin.send("change-user", "user=ann", shown, "roles=r1", `more_roles="r2`))
+		admin.expect(200, "ann")(admin.send("change-user", "user=ann", shown, "roles=r1", "more_roles=r2, r100"))
+		admin.expectRows("user?user=ann", `name="roles"`, 3, `value="r100" checked`)
 	})
 }

@@ -1,6 +1,8 @@
 package console
 
 import (
+	"cmp"
+	"html/template"
 	"slices"
 
 	"jeton/security"
@@ -27,8 +29,15 @@ func (l layout) Undefined(role string) bool {
 	return l.r.roles != nil && l.r.may(account.ActionGetRole) && !l.r.knowsRole(role)
 }
 
+// maxOfferedRoles keeps the page of a user or an account from growing with the cluster's roles.
+const maxOfferedRoles = 100
+
 // rolePicker is the list from which roles are chosen.
-type rolePicker struct{ Roles, BuiltIn []roleChoice }
+type rolePicker struct {
+	Roles, BuiltIn []roleChoice
+	TooMany        bool // the list has only the held roles, and other roles are typed
+	Typed          template.HTML
+}
 
 type roleChoice struct {
 	Name, Note string
@@ -38,7 +47,11 @@ type roleChoice struct {
 // RolePicker returns the list for a form about a user or an account that has the roles held.
 // principal is the account, if it exists already.
 func (l layout) RolePicker(f form, principal string, held []string) (p rolePicker) {
-	for _, name := range sorted(slices.Concat(l.r.roles, held)) {
+	offered := l.r.roles
+	if len(offered) > maxOfferedRoles {
+		offered, p.TooMany, p.Typed = nil, true, f.Text("more_roles")
+	}
+	for _, name := range sorted(slices.Concat(offered, held)) {
 		choice := roleChoice{Name: name, Ticked: slices.Contains(held, name)}
 		isHeld := choice.Ticked
 		if f.Again {
@@ -66,16 +79,22 @@ func sorted(names []string) []string {
 	return append([]string{}, slices.Compact(slices.Sorted(slices.Values(names)))...)
 }
 
-// chosenRoles returns the ticked roles. Each must exist or be held already, so that a role that was
+// enteredRoles returns the roles that were ticked or typed.
+func (r *request) enteredRoles() ([]string, error) {
+	typed, err := parseNames(r.text("more_roles"))
+	return sorted(slices.Concat(r.PostForm["roles"], typed)), cmp.Or(r.refuseTokens("more_roles"), err)
+}
+
+// chosenRoles returns the entered roles. Each must exist or be held already, so that a role that was
 // deleted in the meantime is not assigned silently.
 func (c *console) chosenRoles(r *request, held []string) ([]string, error) {
-	if err := c.loadRoles(r); err != nil {
+	chosen, err := r.enteredRoles()
+	if err = cmp.Or(err, c.loadRoles(r)); err != nil {
 		return nil, err
 	}
-	chosen := sorted(r.PostForm["roles"])
 	for _, name := range chosen {
 		if !r.knowsRole(name) && !slices.Contains(held, name) {
-			return nil, invalid("there is no role [" + name + "] that you may grant. Nothing was changed. Choose from the list")
+			return nil, invalid("there is no role [" + name + "] that you may grant. Nothing was changed. Choose from the list of roles")
 		}
 	}
 	return chosen, nil
@@ -90,7 +109,10 @@ func (c *console) changedRoles(r *request, held []string) (roles []string, chang
 	if !r.PostForm.Has("shown") && !r.PostForm.Has("roles") {
 		return nil, false, errForm
 	}
-	if ticked := rolesVersion(r.PostForm["roles"]); ticked == rolesVersion(held) || ticked == r.PostForm.Get("shown") {
+	if roles, err = r.enteredRoles(); err != nil {
+		return nil, false, err
+	}
+	if ticked := rolesVersion(roles); ticked == rolesVersion(held) || ticked == r.PostForm.Get("shown") {
 		return held, false, nil
 	}
 	// The form might give back a role that somebody has just taken away.
