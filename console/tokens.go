@@ -154,22 +154,29 @@ func (c *console) createToken(r *request) (done, error) {
 
 // rotation is the page that asks how long the present secret remains valid, and whether to renew the token.
 func (c *console) rotation(r *request) (view, error) {
-	principal, name := r.FormValue("account"), r.FormValue("token")
-	// A name sorts before the longer ones that begin with it.
-	found, err := c.Security.SearchTokens(r.Context(), r.who, security.TokenSearch{Account: principal, Text: principal + "/" + name, Limit: 1})
-	if err == nil && (len(found.Tokens) == 0 || found.Tokens[0].Account != principal || found.Tokens[0].Name != name) {
-		err = absent("token", principal+"/"+name)
-	}
+	t, err := c.tokenNamed(r, r.FormValue("account"), r.FormValue("token"))
 	if err != nil {
 		return view{}, err
 	}
 	longest := c.Security.MaxTokenLifetime()
-	expires := found.Tokens[0].Expires
 	return view{"rotation", "Rotate token", struct {
 		security.TokenInfo
 		Lifetimes []lifetime
 		Shortened bool // by the cluster's limit, even without a renewal
-	}{found.Tokens[0], lifetimes(longest), longest > 0 && (expires == 0 || expires > c.Now().Add(longest).UnixMilli())}}, nil
+	}{t, lifetimes(longest), longest > 0 && (t.Expires == 0 || t.Expires > c.Now().Add(longest).UnixMilli())}}, nil
+}
+
+func (c *console) tokenNamed(r *request, principal, name string) (security.TokenInfo, error) {
+	found, err := c.Security.ListTokens(r.Context(), r.who, security.TokenFilter{Match: principal + "/" + name})
+	if err != nil {
+		return security.TokenInfo{}, err
+	}
+	for t := range found.Tokens {
+		if t.Account == principal && t.Name == name { // a name with a star matches other tokens
+			return t, nil
+		}
+	}
+	return security.TokenInfo{}, absent("token", principal+"/"+name)
 }
 
 func (c *console) rotateToken(r *request) (done, error) {

@@ -125,7 +125,9 @@ func (g *Gatherer) ReadServices(ctx context.Context) (err error) {
 func (g *Gatherer) ReadActivity(ctx context.Context) error {
 	var asking sync.WaitGroup
 	var callsErr, guardsErr, fleetErr error
-	if g.Facts.Services != nil {
+	if len(g.Facts.Services) == 1 {
+		asking.Go(func() { g.Facts.Calls, callsErr = g.Security.CallSummaryOf(ctx, g.Who, g.Facts.Services[0].Name) })
+	} else if g.Facts.Services != nil {
 		asking.Go(func() { g.Facts.Calls, callsErr = g.Security.CallSummary(ctx, g.Who) })
 	}
 	asking.Go(func() { g.Facts.Guards, guardsErr = g.Security.ListGuards(ctx, g.Who) })
