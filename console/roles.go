@@ -147,7 +147,10 @@ func (c *console) storedRole(r *request) (roleRow, error) {
 
 func (c *console) role(r *request) (view, error) {
 	role, stored, err := c.roleOf(r)
-	if err = cmp.Or(err, c.loadRoles(r)); err != nil {
+	if err == nil && !stored { // the role may be in the node's file
+		err = c.loadRoles(r)
+	}
+	if err != nil {
 		return view{}, err
 	}
 	if !stored && (hasToken(role.Name) || account.CheckName("role", role.Name) != nil) {
