@@ -87,7 +87,11 @@ func compareLists(b *testing.B, handlers [2]*Handler, path string, minBytes int)
 	// A node parses each role when it first reads that role, so a first list is comparable only with a first list.
 	// It is a single sample, which one garbage collection would distort.
 	percent := debug.SetGCPercent(-1)
-	first := [2]time.Duration{list(b, 0, 1), list(b, 1, 1)}
+	var first [2]time.Duration
+	for size := range first {
+		debug.FreeOSMemory() // otherwise only the large size would pay for page faults
+		first[size] = list(b, size, 1)
+	}
 	debug.SetGCPercent(percent)
 	runtime.GC()
 	b.Run("first-list", func(b *testing.B) { reportSizes(b, first[:1], first[1:]) })
