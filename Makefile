@@ -60,7 +60,7 @@ release-test: override SUITES += $@ install-test
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods ageing mishaps gray load figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods ageing mishaps gray load scale figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
 
 # A line that begins with ##@ is the title of the targets below it.
 help:
@@ -303,6 +303,11 @@ figures: build ## every figure of docs/operate/performance.md, in 40 minutes on 
 	GOBIN="$(CURDIR)/bin" $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@$(OAUTH2PROXY)
 	cd test && $(GO) build -o ../bin/ ./load ./load/herd
 	GO="$(GO)" sh test/load/figures.sh $(PARTS)
+
+# ROWS='^token|^/role' measures only those commands and pages. TOKENS=5000 sets the size of the smaller cluster.
+scale: build ## what each command and console page costs at 50,000 and 500,000 tokens; docs/internals/testing.md
+	$(GO) test ./cmd/integration/scale -run '^$$' -bench Scale -benchtime 1x -scale.program "$(CURDIR)/bin/jeton" \
+		-scale.rows '$(value ROWS)' $(if $(TOKENS),-scale.tokens $(TOKENS))
 
 bench: ## benchmarks that match BENCH, for BENCHTIME each: under 4 minutes; docs/operate/performance.md
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchtime $(BENCHTIME) -timeout $(TIMEOUT) $(BENCHPKGS)

@@ -246,6 +246,11 @@ var useCases = []struct {
 		},
 	},
 	{
+		"ScanTokens", "cluster:admin/xpack/security/service_account/credential/list",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error { return second(s.ScanTokens(ctx, who)) },
+	},
+	{
 		"AllCredentialsSeq", "cluster:admin/xpack/security/service_account/credential/list",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
@@ -267,6 +272,27 @@ var useCases = []struct {
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, err := s.ImportKeys(ctx, who, keyfile.Request{})
 			return err
+		},
+	},
+	{
+		"ListTokens", "cluster:admin/xpack/security/service_account/credential/list",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return second(s.ListTokens(ctx, who, TokenFilter{Match: "elastic"}))
+		},
+	},
+	{
+		"MatchingCredentials", "cluster:admin/xpack/security/service_account/credential/get",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return second(s.MatchingCredentials(ctx, who, "elastic", "fleet-server", "*", true))
+		},
+	},
+	{
+		"CallSummaryOf", resource.Services.Actions().Get,
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return second(s.CallSummaryOf(ctx, who, "shop/orders"))
 		},
 	},
 	{

@@ -33,7 +33,7 @@
 //     config.go.
 //   - Users and roles: users.go, passwords.go, roles.go, roleuse.go, privileges.go, namesearch.go.
 //   - Service accounts and their tokens: tokens.go, accounts.go, tokenlife.go, renewal.go, addresses.go,
-//     enrollment.go, tokensearch.go, oldvalues.go, expiredtokens.go, import.go.
+//     enrollment.go, tokenlist.go, tokensearch.go, tokenscan.go, oldvalues.go, expiredtokens.go, import.go.
 //   - OAuth tokens and the console's sessions: oauth.go, oauthstandard.go, oauthrefresh.go,
 //     oauthinvalidate.go, owners.go, session.go.
 //   - Tokens that are limited to some roles or services: narrow.go, audience.go, confined.go, outlast.go.

@@ -22,6 +22,8 @@ paths:
   /_jeton/calls:
     get:
       operationId: getCallSummary
+      parameters:
+        - {name: service, in: query, description: "Counts only the calls of this service.", schema: {type: string}}
       summary: Count the last week's calls of each service
       description: A team sees the services that it manages.
       x-privileges: [read_security]

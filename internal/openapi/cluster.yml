@@ -165,7 +165,7 @@ components:
         calls: {$ref: CallSummary}
         guards: {$ref: Guards}
         fleet: {$ref: Fleet}
-        tokens: {type: object, additionalProperties: true, description: "The number of tokens for each kind of finding, with the first ten tokens of the urgent kinds."}
+        tokens: {type: object, additionalProperties: true, description: "The number of tokens for each kind of finding, with the first ten tokens of the urgent kinds. `expiring_within_30_days` counts the tokens that `jeton status --all` lists."}
         issuers: {type: array, items: {$ref: Issuer}}
         unused_trusts: {type: integer}
         role_mappings: {type: object, properties: {open: {$ref: Strings}, doubtful: {$ref: Strings}, first_warning: {type: string}}}

@@ -2,6 +2,8 @@ paths:
   /_jeton/fleet:
     get:
       operationId: getFleet
+      parameters:
+        - {name: service, in: query, description: "Limits `instances` to the guards and proxy ports of this service.", schema: {type: string}}
       summary: List the guards and proxies
       description: A team sees those of the accounts that it manages. Only a cluster privilege shows removed nodes and a previous cluster.
       x-privileges: [read_security]

@@ -2,6 +2,8 @@ paths:
   /_jeton/guards:
     get:
       operationId: getGuards
+      parameters:
+        - {name: service, in: query, description: "Limits `guards` to those of this service.", schema: {type: string}}
       summary: List the guards at all nodes
       description: A team sees the guards of the services that it manages.
       x-privileges: [read_security]

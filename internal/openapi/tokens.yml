@@ -79,6 +79,7 @@ paths:
       x-privileges: [read_security]
       parameters:
         - {name: detail, in: query, description: "Without it, each token is an empty object.", schema: {type: boolean}}
+        - $ref: TokenMatch
       responses:
         "200": {description: The tokens without their values., schema: {$ref: AccountTokens}}
   /_security/service/_credentials:
@@ -89,7 +90,9 @@ paths:
       x-privileges: [read_security]
       parameters:
         - $ref: UnusedFor
-        - {name: expires_within, in: query, description: "Lists only the valid tokens that expire within this time, and a renewable token only if its renewal is overdue. It excludes the other filters.", schema: {$ref: Duration}}
+        - {name: expires_within, in: query, description: "Lists only the valid tokens that expire within this time, and a renewable token only if its renewal is overdue.", schema: {$ref: Duration}}
+        - {name: or_at_risk, in: query, description: "With it, `expires_within` also lists the tokens that have `previous_secret_in_use` or a `second_holder`.", schema: {type: boolean}}
+        - $ref: TokenMatch
         - {name: imported, in: query, description: Lists only the tokens whose imported key still works., schema: {type: boolean}}
         - name: created_by
           in: query

@@ -44,7 +44,7 @@ func TestAListMayBeLongerThanAnyOtherResponse(t *testing.T) {
 		}
 	}
 	o := a.Run(t, "status")
-	for _, want := range []string{"not used for 90d: 10001\n", "expire within 30 days: 10001, of which the next 1000 are shown", "\na/b/n00999 "} {
+	for _, want := range []string{"not used for 90d: 10001\n", "expire within 30 days: 10001, of which the next ", "\na/b/n00030 "} {
 		if !strings.Contains(o.Stdout, want) {
 			t.Errorf("status lacks %q: %.500s", want, o.Stdout)
 		}

@@ -239,7 +239,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/listing",
-		ours: []string{"fsm", "security/account", "security/internal/issuerkeys", "security/internal/lifetime", "security/internal/stored", "security/query", "security/trust"},
+		ours: []string{"fsm", "internal/text/wildcard", "security/account", "security/internal/issuerkeys", "security/internal/lifetime", "security/internal/stored", "security/query", "security/trust"},
 	},
 	{
 		pkg:  "security/internal/lifetime",

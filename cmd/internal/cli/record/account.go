@@ -105,7 +105,7 @@ func (a accountInfo) Cells() cli.Cells {
 func accountListCommand(g *group) *cobra.Command {
 	var all bool
 	cmd := listCommand(g, accountHeader, accountInfo.row, func(ctx context.Context, c *cli.Client, selected cli.Selection, add func(accountInfo) error) error {
-		return each(ctx, c, g.kind, jetonclient.Filter{}, func(s shown[accountInfo]) error {
+		return eachSelected(ctx, c, g.kind, selected, func(s shown[accountInfo]) error {
 			if s.value.builtIn() && !all && !selected.NamesBuiltIn() {
 				return nil
 			}

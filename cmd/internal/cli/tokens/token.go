@@ -14,6 +14,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/internal/finding"
 )
 
 func TokenCommand(p *cli.Program) *cobra.Command {
@@ -213,4 +214,4 @@ machine, rotate the token with --enroll, and enroll the machine again.`,
 	return cmd
 }
 
-const ExpiresSoon = 30 * 24 * time.Hour
+const ExpiresSoon = finding.ListedBeforeExpiry
