@@ -155,7 +155,7 @@ type TokenKey struct {
 func (c *PurgeExpired) apply(next *State) Code {
 	for _, id := range c.OAuthTokens {
 		if t, there := next.OAuthToken(id); there && t.Until <= c.Now {
-			next.removeOAuthToken(t)
+			next.removeOAuthToken(next.draft, t)
 		}
 	}
 	for _, id := range c.ReplacementPairs {

@@ -135,7 +135,7 @@ func (c *SignInPerson) apply(next *State) Code {
 		}
 		// These sessions have ended. The limit on sessions is for each name, so they must not pile up.
 		for t := range next.OAuthTokensOf(known.Principal(), person.Realm) {
-			next.removeOAuthToken(t)
+			next.removeOAuthToken(nil, t)
 		}
 	}
 	if there && (c.KeepNames || !known.isBasic()) { // the proposer may have missed that the level rose
@@ -253,7 +253,7 @@ func (c *RedeemLoginCode) apply(next *State) Code {
 	if !there || code.AccessInvalidatedBy != "" {
 		return NotFound
 	}
-	next.removeOAuthToken(code)
+	next.removeOAuthToken(nil, code)
 	next.addOAuthToken(&c.Session)
 	return OK
 }

@@ -23,7 +23,7 @@ func (c *RewindTimes) apply(next *State) Code {
 	c.rewindUses(&before, next)
 	for t := range before.OAuthTokens() {
 		if t.Created > c.After {
-			next.removeOAuthToken(t)
+			next.removeOAuthToken(nil, t)
 		}
 	}
 	for pair := range before.ReplacementPairs() {

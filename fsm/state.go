@@ -292,8 +292,9 @@ func (s *State) replaceSecrets(old, t *ServiceToken) {
 	s.addServiceToken(t)
 }
 
+// removeServiceToken may modify the tree in place, like putServiceToken.
 func (s *State) removeServiceToken(t *ServiceToken) {
-	s.tokens = remove(s.tokens, tokenKey(t.Account, t.Name))
+	s.tokens = removeIn(s.draft, s.tokens, tokenKey(t.Account, t.Name))
 	s.unindexImported(t)
 	s.refund(t.charge())
 	s.setEnrollmentString(t, nil)
@@ -332,7 +333,9 @@ func (s *State) addOAuthToken(t *OAuthToken) {
 	s.byOwner = putIn(s.draft, s.byOwner, owned(t))
 }
 
-func (s *State) removeOAuthToken(t *OAuthToken) {
-	s.oauthTokens = removeCharged(s, s.oauthTokens, t)
-	s.byOwner = remove(s.byOwner, ownerKey(t))
+// removeOAuthToken may modify the trees in place, so the draft must be nil while the caller walks them.
+func (s *State) removeOAuthToken(d *draft, t *OAuthToken) {
+	s.refund(t.charge())
+	s.oauthTokens = removeIn(d, s.oauthTokens, t.key())
+	s.byOwner = removeIn(d, s.byOwner, ownerKey(t))
 }

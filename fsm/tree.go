@@ -124,7 +124,7 @@ func putBelow[T keyed](t *tree[T], d *draft, key string, record T) *tree[T] {
 	return t
 }
 
-// copyFor returns a copy of the node that putBelow may modify. putBelow never modifies keys.
+// copyFor returns a copy of the node that the draft may modify, except for the elements of keys, which stay shared.
 func copyFor[T keyed](t *tree[T], d *draft) *tree[T] {
 	if t.children != nil {
 		return &tree[T]{draft: d, size: t.size, sum: t.sum, keys: t.keys, children: slices.Clone(t.children)}
@@ -160,11 +160,15 @@ func treeOf[T keyed](records []T) (t *tree[T]) {
 	return nodes[0]
 }
 
-func remove[T keyed](t *tree[T], key string) *tree[T] {
-	if _, there := get(t, key); !there {
+func remove[T keyed](t *tree[T], key string) *tree[T] { return removeIn(nil, t, key) }
+
+// removeIn is remove as part of a draft; see putIn.
+func removeIn[T keyed](d *draft, t *tree[T], key string) *tree[T] {
+	record, there := get(t, key)
+	if !there {
 		return t
 	}
-	t = removeBelow(t, key)
+	t = removeBelow(t, d, key, amountOf(record))
 	for t != nil && len(t.children) == 1 {
 		t = t.children[0]
 	}
@@ -173,19 +177,27 @@ func remove[T keyed](t *tree[T], key string) *tree[T] {
 
 // removeBelow returns what replaces the node, which has the key: nil if nothing is left.
 // Nodes that became narrow are not merged: they cost little, and may grow again.
-func removeBelow[T keyed](t *tree[T], key string) *tree[T] {
+func removeBelow[T keyed](t *tree[T], d *draft, key string, amount int64) *tree[T] {
 	if t.size == 1 {
 		return nil
 	}
+	if d == nil || t.draft != d {
+		t = copyFor(t, d)
+	}
+	t.size, t.sum = t.size-1, t.sum-amount
 	if t.children == nil {
 		i, _ := searchLeaf(t, key)
-		return leaf(replace(t.records, i, i+1))
+		t.records = slices.Delete(t.records, i, i+1)
+		return t
 	}
 	i := childIndex(t, key)
-	if rest := removeBelow(t.children[i], key); rest != nil {
-		return parent(replace(t.children, i, i+1, rest))
+	switch t.children[i] = removeBelow(t.children[i], d, key, amount); {
+	case t.children[i] == nil:
+		t.children, t.keys = slices.Delete(t.children, i, i+1), replace(t.keys, i, i+1)
+	case key == t.keys[i]:
+		t.keys = replace(t.keys, i, i+1, firstKey(t.children[i]))
 	}
-	return parent(replace(t.children, i, i+1))
+	return t
 }
 
 // removeRange removes the records whose keys begin with prefix. It takes logarithmic time.
@@ -236,13 +248,16 @@ func parent[T keyed](children []*tree[T]) *tree[T] {
 	t := &tree[T]{keys: make([]string, len(children)), children: children}
 	for i, c := range children {
 		t.size, t.sum = t.size+c.size, t.sum+c.sum
-		if c.children != nil {
-			t.keys[i] = c.keys[0]
-		} else {
-			t.keys[i] = c.records[0].key()
-		}
+		t.keys[i] = firstKey(c)
 	}
 	return t
+}
+
+func firstKey[T keyed](t *tree[T]) string {
+	if t.children != nil {
+		return t.keys[0]
+	}
+	return t.records[0].key()
 }
 
 func split[T keyed](t *tree[T]) []*tree[T] {

@@ -79,3 +79,29 @@ func TestABatchEqualsItsEntriesOneByOneAndChangesNoEarlierState(t *testing.T) {
 		}
 	}
 }
+
+func TestRemovalsInADraftChangeNoEarlierTree(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var want []tally
+	for i := range 3000 {
+		want = append(want, tally{fmt.Sprintf("%04d", i), 2})
+	}
+	for now := treeOf(want); now != nil; {
+		before, records, d := now, all(now), new(draft)
+		for range 100 {
+			i := random.IntN(len(want)) * random.IntN(2) // often the first key, which every level repeats
+			now = removeIn(d, now, want[i].key())
+			want = slices.Delete(want, i, i+1)
+		}
+		for version, want := range map[*tree[tally]][]tally{before: records, now: want} {
+			if !slices.Equal(all(version), want) || sumOf(version, "") != int64(2*len(want)) {
+				t.Fatalf("the tree of %d records has different records or sums", len(want))
+			}
+			for i, record := range want {
+				if countBefore(version, record.key()) != i || firstKey(version) != want[0].key() {
+					t.Fatalf("the tree of %d records has wrong keys or sizes at %d", len(want), i)
+				}
+			}
+		}
+	}
+}

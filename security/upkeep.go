@@ -34,7 +34,7 @@ func (s *Service) NoteUses(ctx context.Context) error {
 	return s.uses.Record(ctx, s.state, s.proposer.outcomeOf)
 }
 
-// Purge drops up to 500 expired records in one entry; more is true if there may be
+// Purge drops the expired records, up to 500 in one entry; more is true if there may be
 // others. It only frees memory: expired credentials are refused anyway. Once none is left, it
 // corrects the times that a wrong clock has put in the future. The leader calls it.
 func (s *Service) Purge(ctx context.Context) (more bool, err error) {
@@ -46,8 +46,8 @@ func (s *Service) Purge(ctx context.Context) (more bool, err error) {
 		return false, err
 	}
 	state := s.state.Current()
-	p := purge.Purger{Now: s.now(), Reached: reached, Latest: s.bounds.Latest(), Propose: s.proposer.outcomeOf, Logger: s.logger}
-	if more, err := p.Step(ctx, state, s.mayBeOpen(ctx, state)); more || err != nil {
+	p := purge.Purger{Now: s.now(), Reached: reached, Latest: s.bounds.Latest(), Propose: s.proposer.outcomeOf, Current: s.state.Current, Logger: s.logger}
+	if more, err := p.Run(ctx, state, s.mayBeOpen(ctx, state)); more || err != nil {
 		return more, err
 	}
 	return false, p.Rewind(ctx, s.state.Current())

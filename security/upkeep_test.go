@@ -283,12 +283,9 @@ func TestAPurgeGoesInBoundedSteps(t *testing.T) {
 	size := func() int {
 		return count(n.state.Current().OAuthTokens()) + count(n.state.Current().ReplacementPairs())
 	}
-	left := size()
-	for n.purgeStep() {
-		if gone := left - size(); gone != maxPurged {
-			t.Fatalf("%d records are gone in one step", gone)
-		}
-		left = size()
+	before := n.world.Entries()
+	if more, entries := n.purgeStep(), n.world.Entries()-before; more || entries != 3 {
+		t.Errorf("one scan has dropped 1,010 records in %d entries, want 3; more: %t", entries, more)
 	}
 	if size() != maxPurged {
 		t.Errorf("%d records are left, want the %d tokens that are good", size(), maxPurged)

@@ -3,7 +3,6 @@ package purge
 
 import (
 	"context"
-	"iter"
 	"log/slog"
 	"time"
 
@@ -13,7 +12,7 @@ import (
 )
 
 const (
-	// maxPurged bounds the records of one purge.
+	// maxPurged bounds the records of one log entry.
 	maxPurged = 500
 	// keptExpired is how long an expired service token is kept, so that listings show it.
 	keptExpired = 7 * 24 * time.Hour
@@ -30,25 +29,26 @@ type Purger struct {
 	Now             time.Time
 	Reached, Latest time.Time // see security.TimeBounds
 	Propose         func(context.Context, fsm.Command) (fsm.Code, error)
+	Current         func() *fsm.State
 	Logger          *slog.Logger
 }
 
-// Step drops up to maxPurged expired records in one entry; more is true if there may be others.
-// It keeps the OAuth tokens that are still in use.
-func (p Purger) Step(ctx context.Context, state *fsm.State, inUse func(*fsm.OAuthToken) bool) (more bool, err error) {
-	c := p.overdue(state, inUse)
-	named := len(c.OAuthTokens) + len(c.ReplacementPairs) + len(c.ServiceTokens) + len(c.UsedJWTs)
-	if named == 0 {
-		return false, nil
+// Run drops the expired records of a state, which it scans once. It keeps the OAuth tokens that are still in use.
+// more is true if a restore has made the scan obsolete.
+func (p Purger) Run(ctx context.Context, state *fsm.State, inUse func(*fsm.OAuthToken) bool) (more bool, err error) {
+	for _, c := range p.overdue(state, inUse) {
+		if p.Current().Restored() != state.Restored() {
+			return true, nil
+		}
+		if _, err := p.Propose(ctx, c); err != nil {
+			return false, err
+		}
+		if len(c.OAuthTokens)+len(c.ServiceTokens)+len(c.UsedJWTs) > 0 {
+			p.Logger.Info("expired records were purged", "expired_by", p.Reached.UTC(),
+				"service_tokens", len(c.ServiceTokens), "oauth_tokens", len(c.OAuthTokens), "used_jwts", len(c.UsedJWTs))
+		}
 	}
-	if _, err := p.Propose(ctx, c); err != nil {
-		return false, err
-	}
-	if named > len(c.ReplacementPairs) {
-		p.Logger.Info("expired records were purged", "expired_by", p.Reached.UTC(),
-			"service_tokens", len(c.ServiceTokens), "oauth_tokens", len(c.OAuthTokens), "used_jwts", len(c.UsedJWTs))
-	}
-	return named == maxPurged, nil
+	return false, nil
 }
 
 // Rewind corrects the times that a wrong clock has put in the future.
@@ -88,51 +88,49 @@ func (p Purger) hasEnded(t *fsm.OAuthToken) bool {
 	return t.Until <= p.Reached.UnixMilli() || t.Created > p.Reached.Add(clocks.MaxLeap).UnixMilli() && t.Until <= p.Now.UnixMilli()
 }
 
-// overdue lists expired records, the oldest OAuth tokens first.
-func (p Purger) overdue(state *fsm.State, inUse func(*fsm.OAuthToken) bool) *fsm.PurgeExpired {
-	c := &fsm.PurgeExpired{
+// overdue returns the commands that drop the expired records, the oldest OAuth tokens first.
+func (p Purger) overdue(state *fsm.State, inUse func(*fsm.OAuthToken) bool) (commands []*fsm.PurgeExpired) {
+	times := fsm.PurgeExpired{
 		Now:                    p.Now.UnixMilli(),
 		ReplacementPairsBefore: p.Reached.Add(-oauthledger.RefreshWindow - replacementMargin).UnixMilli(),
 		ServiceTokensBefore:    p.Reached.Add(-keptExpired).UnixMilli(),
 	}
-	room := maxPurged
+	records := 0
+	commandWithRoom := func() *fsm.PurgeExpired {
+		if records%maxPurged == 0 {
+			commands = append(commands, new(times))
+		}
+		records++
+		return commands[len(commands)-1]
+	}
 	// Check all tokens: one without a refresh token expires long before older ones that
 	// have one.
-	for t := range first(&room, state.OAuthTokens(), func(t *fsm.OAuthToken) bool { return p.hasEnded(t) && !inUse(t) }) {
-		c.OAuthTokens = append(c.OAuthTokens, t.ID)
-	}
-	for t := range first(&room, state.ReplacementPairs(), func(t *fsm.ReplacementPair) bool { return t.At < c.ReplacementPairsBefore }) {
-		c.ReplacementPairs = append(c.ReplacementPairs, t.ID)
-	}
-	// A restore asks people to rotate the renewable tokens that have expired since the backup, however old that is.
-	justRestored := state.Restored() != nil && state.Restored().At >= c.ServiceTokensBefore
-	for t := range first(&room, state.AllServiceTokens(), func(t fsm.ServiceToken) bool {
-		return t.Expires != 0 && t.Expires < c.ServiceTokensBefore && (t.Renewal == nil || !justRestored)
-	}) {
-		c.ServiceTokens = append(c.ServiceTokens, fsm.TokenKey{Account: t.Account, Name: t.Name})
-	}
-	usedBefore := p.Reached.Add(-usedJWTMargin).UnixMilli()
-	for u := range first(&room, state.UsedJWTs(), func(u *fsm.UsedJWT) bool { return u.Until < usedBefore }) {
-		c.UsedJWTs = append(c.UsedJWTs, u.Digest)
-	}
-	return c
-}
-
-// first yields up to room of the records for which over is true, and reduces room by
-// their number.
-func first[T any](room *int, records iter.Seq[T], over func(T) bool) iter.Seq[T] {
-	return func(yield func(T) bool) {
-		for t := range records {
-			if *room == 0 {
-				return
-			}
-			if !over(t) {
-				continue
-			}
-			*room--
-			if !yield(t) {
-				return
-			}
+	for t := range state.OAuthTokens() {
+		if p.hasEnded(t) && !inUse(t) {
+			c := commandWithRoom()
+			c.OAuthTokens = append(c.OAuthTokens, t.ID)
 		}
 	}
+	for t := range state.ReplacementPairs() {
+		if t.At < times.ReplacementPairsBefore {
+			c := commandWithRoom()
+			c.ReplacementPairs = append(c.ReplacementPairs, t.ID)
+		}
+	}
+	// A restore asks people to rotate the renewable tokens that have expired since the backup, however old that is.
+	justRestored := state.Restored() != nil && state.Restored().At >= times.ServiceTokensBefore
+	for t := range state.AllServiceTokens() {
+		if t.Expires != 0 && t.Expires < times.ServiceTokensBefore && (t.Renewal == nil || !justRestored) {
+			c := commandWithRoom()
+			c.ServiceTokens = append(c.ServiceTokens, fsm.TokenKey{Account: t.Account, Name: t.Name})
+		}
+	}
+	usedBefore := p.Reached.Add(-usedJWTMargin).UnixMilli()
+	for u := range state.UsedJWTs() {
+		if u.Until < usedBefore {
+			c := commandWithRoom()
+			c.UsedJWTs = append(c.UsedJWTs, u.Digest)
+		}
+	}
+	return commands
 }
