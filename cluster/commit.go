@@ -35,9 +35,18 @@ func (c *Cluster) Revoke(ctx context.Context, term uint64, entry []byte) (peer.C
 	return c.submit(ctx, rpcRevoke, term, entry)
 }
 
-func (c *Cluster) submit(ctx context.Context, how string, term uint64, entry []byte) (peer.Confirmation, error) {
-	if err := c.cfg.Machine.Check(entry); err != nil {
-		return peer.Confirmation{}, fmt.Errorf("cluster: entry refused: %w", err)
+// RevokeAll is Revoke for one or more entries, which share a message and a barrier. After ErrOutcomeUnknown, any
+// of them may be applied.
+func (c *Cluster) RevokeAll(ctx context.Context, entries [][]byte) (peer.Confirmation, error) {
+	return c.submit(ctx, rpcRevoke, peer.AnyTerm, entries...)
+}
+
+// submit takes several entries only for rpcRevoke.
+func (c *Cluster) submit(ctx context.Context, how string, term uint64, entries ...[]byte) (peer.Confirmation, error) {
+	for _, entry := range entries {
+		if err := c.cfg.Machine.Check(entry); err != nil {
+			return peer.Confirmation{}, fmt.Errorf("cluster: entry refused: %w", err)
+		}
 	}
 	var (
 		answer  commitAnswer
@@ -45,9 +54,9 @@ func (c *Cluster) submit(ctx context.Context, how string, term uint64, entry []b
 	)
 	err := c.toLeader(ctx, term, func(leader string) (err error) {
 		if how == rpcPropose && term == peer.AnyTerm {
-			answer, err = c.proposalsTo(leader).add(ctx, entry)
+			answer, err = c.proposalsTo(leader).add(ctx, entries[0])
 		} else {
-			answer, err = c.send(ctx, leader, how, [][]byte{entry})
+			answer, err = c.send(ctx, leader, how, entries)
 		}
 		unknown = unknown || mayBeDone(err)
 		return err

@@ -197,7 +197,7 @@ func (c *console) deleteAccount(r *request) (done, error) {
 	switch {
 	case err != nil && (found || deleted > 0):
 		return done{}, &interrupted{
-			fmt.Sprintf("Service account %s is deleted, and no node accepts its tokens. Deleting their records stopped after %d.", principal, deleted), err,
+			fmt.Sprintf("Service account %s is deleted, and no node accepts its tokens. Deleting their records stopped after %d or more.", principal, deleted), err,
 			"The name cannot be used again while any are left. To delete them, " + again,
 		}
 	case err != nil:
@@ -217,14 +217,19 @@ func (c *console) deleteTokensOf(r *request, namespace, service string) (deleted
 	if err != nil {
 		return 0, err
 	}
+	names := make([]string, 0, all.Count)
 	for t := range all.Tokens {
-		found, err := c.Security.DeleteServiceToken(r.Context(), r.who, namespace, service, t.Name)
+		names = append(names, t.Account+"/"+t.Name)
+	}
+	for batch := range slices.Chunk(names, security.MaxDeletedTokens) {
+		_, err := c.Security.DeleteServiceTokens(r.Context(), r.who, batch)
+		if err != nil && deleted > 0 && r.Context().Err() != nil { // at the deadline, the error may blame a healthy leader
+			err = &refusal{http.StatusServiceUnavailable, "the time for one request ran out"}
+		}
 		if err != nil {
 			return deleted, err
 		}
-		if found {
-			deleted++
-		}
+		deleted += len(batch)
 	}
 	return deleted, nil
 }

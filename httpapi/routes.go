@@ -116,6 +116,8 @@ var routes = []route{
 	{methods: "POST", path: importPath, handler: (*server).importKeys, body: requiredBody, action: account.ActionImportTokens, findOut: findImport},
 	{methods: "POST", path: inspectValuePath, handler: (*server).inspectValue, body: requiredBody, action: account.ActionAllCredentials, reads: true},
 	{methods: "POST", path: revokeValuePath, handler: (*server).revokeValue, revokes: true, body: requiredBody, action: account.ActionAllCredentials, findOut: findInvalidated},
+	// The names decide which action is needed. Every named privilege that revokes tokens also reads accounts.
+	{methods: "POST", path: "/_jeton/token/_bulk_revoke", handler: (*server).revokeTokens, revokes: true, body: requiredBody, action: account.ActionGetServiceAccounts, findOut: findInvalidated},
 	{methods: "GET", path: servicePath, handler: (*server).serviceAccounts, params: accountParams},
 	{methods: "GET", path: servicePath + "/:namespace", handler: (*server).serviceAccounts, params: accountParams},
 	{methods: "GET", path: accountPath, handler: (*server).serviceAccounts, params: accountParams},

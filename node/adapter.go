@@ -69,6 +69,17 @@ func (a *adapter) Revoke(ctx context.Context, term uint64, entry []byte) (confir
 	return confirmation, err
 }
 
+var _ security.BatchLog = (*adapter)(nil)
+
+// RevokeAll implements security.BatchLog.
+func (a *adapter) RevokeAll(ctx context.Context, entries [][]byte) (confirmation peer.Confirmation, err error) {
+	err = a.whenOpen(ctx, func(c *cluster.Cluster) (err error) {
+		confirmation, err = c.RevokeAll(ctx, entries)
+		return err
+	})
+	return confirmation, err
+}
+
 // ReadIndex implements security.Log.
 func (a *adapter) ReadIndex(ctx context.Context) (index uint64, err error) {
 	err = a.whenOpen(ctx, func(c *cluster.Cluster) (err error) {

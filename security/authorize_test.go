@@ -41,6 +41,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"DeleteServiceTokens", "cluster:admin/xpack/security/service_account/token/delete",
+		[]string{"manage_service_account", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.DeleteServiceTokens(ctx, who, []string{"elastic/kibana/absent"})
+			return err
+		},
+	},
+	{
 		"DeleteServiceToken", "cluster:admin/xpack/security/service_account/token/delete",
 		[]string{"manage_service_account", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {

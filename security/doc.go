@@ -40,7 +40,7 @@
 //   - JWTs of workloads: jwtexchange.go, jwtexplain.go, issuers.go, issuerkeys.go, trusts.go.
 //   - People and single sign-on: signin.go, signin_refusal.go, login.go, people.go,
 //     people_earlier.go, personcalls.go, mappings.go, verdicts.go, doubts.go.
-//   - Leaks and offboarding: byvalue.go, recipients.go, leftbehind.go, leftbehind_trail.go.
+//   - Leaks and offboarding: byvalue.go, revoketokens.go, recipients.go, leftbehind.go, leftbehind_trail.go.
 //
 // These protect services:
 //

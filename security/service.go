@@ -20,6 +20,7 @@ import (
 	"jeton/internal/outage"
 	"jeton/internal/person"
 	"jeton/security/audit"
+	"jeton/security/internal/bulk"
 	"jeton/security/internal/calls"
 	"jeton/security/internal/guarduses"
 	"jeton/security/internal/issuerkeys"
@@ -109,6 +110,7 @@ type Service struct {
 	outages       *outage.Keeper
 	fleet         *jetonfleet.Keeper
 	openTokens    openTokens
+	batches       bulk.Turns
 	signatures    serviceca.Limiter
 	fileComparer  filecompare.Comparer
 	guardUses     *guarduses.Log

@@ -139,6 +139,28 @@ paths:
       summary: Revoke a token of any kind by its value
       description: A team revokes those of its accounts. If the response has `advice`, the value may still be accepted.
       x-privileges: [manage_security]
+  /_jeton/token/_bulk_revoke:
+    post:
+      operationId: revokeTokens
+      summary: Revoke up to 1,000 tokens by their names
+      description: A team revokes those of its accounts, and `manage_service_account` covers only built-in accounts. If any name is invalid or forbidden, nothing is revoked.
+      x-privileges: [manage_service_account]
+      requestBody:
+        required: true
+        schema:
+          type: object
+          required: [names]
+          properties:
+            names: {type: array, minItems: 1, maxItems: 1000, items: {type: string}, description: "Each is `NAMESPACE/SERVICE/NAME`."}
+      responses:
+        "200":
+          description: The tokens are revoked everywhere, unless `X-Jeton-Pending` is set.
+          headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}
+          schema:
+            type: object
+            required: [found]
+            properties:
+              found: {type: array, items: {type: boolean}, description: "For each name, whether the token existed. A file token is not found, and keeps working."}
 
 components:
   schemas:

@@ -45,6 +45,11 @@ var rows = map[string]row{
 	"POST /_jeton/enrollment":    {play: enrollsAndCopies, fresh: true},
 	"GET /_jeton/ca/certificate": reads,
 
+	"POST /_jeton/token/_bulk_revoke": repeats(func(p *player) request {
+		names := append(numbered(p.named(usual)+"/"+unique(), 999), p.named(usual)+"/"+p.given(tokenPath, largestToken()))
+		return request{body: encode(object{"names": names})}
+	}),
+
 	// Gateways and guards.
 	"GET /_jeton/auth":                            {play: borrowEveryKey, fresh: true, lent: mostLent},
 	"GET /_jeton/auth/{path}":                     {play: callEverything(asEnvoy), fresh: true},

@@ -42,6 +42,12 @@ func TestALostGuardConcernsOnlyTheAccountsThatItCanHaveKnownToPass(t *testing.T)
 		put("billing/report", `{"roles":[],"description":"new"}`, guardedName)
 		put("billing/report", `{"roles":[],"description":"new"}`, guardedName) // a repetition
 		revoke("billing/report", guardedName)
+		story.Must(t, n, http.MethodPut, tokenPathOf("billing/api", "t"), "")
+		story.Must(t, n, http.MethodPut, tokenPathOf("billing/report", "t"), "")
+		for range 2 { // a retry finds nothing, and warns again
+			wantPending(t, n, http.MethodPost, "/_jeton/token/_bulk_revoke", `{"names":["billing/api/t"]}`)
+			wantPending(t, n, http.MethodPost, "/_jeton/token/_bulk_revoke", `{"names":["billing/api/t","billing/report/t"]}`, guardedName)
+		}
 
 		described := `{"description":"new",` + rules + `,"partner":{"accounts":["pay/api"]}}}`
 		wantPending(t, n, http.MethodPut, guardedPath, described)

@@ -68,6 +68,13 @@ var endings = map[string]map[string]ending{
 			s.enroll(story.BearerOf(s.t, s.change(http.MethodPost, rotate, `{"enroll_within":"1h"}`)))
 			return h, func() { s.change(http.MethodPost, rotate, "") }
 		},
+		"deleted in a batch": func(s *stage) (held, func()) {
+			h := s.serviceToken("")
+			s.change(http.MethodPost, s.account()+"/credential/token/other", "")
+			return h, func() {
+				s.change(http.MethodPost, "/_jeton/token/_bulk_revoke", `{"names":["`+h.user+`/other","`+h.user+`/t"]}`)
+			}
+		},
 		"deleted by itself": func(s *stage) (held, func()) {
 			h := s.serviceToken("")
 			return h, func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "", nodetest.Bearer(h.token)) }

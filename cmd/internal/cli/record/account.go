@@ -196,7 +196,7 @@ func (g *group) deleteAccount(ctx context.Context, c *cli.Client, name string, f
 		return err
 	}
 	if force {
-		return deleteAccountAndTokens(ctx, c, name)
+		return g.deleteAccountAndTokens(ctx, c, name)
 	}
 	err = c.Explained(c.API.DeleteAccount(ctx, name))
 	if errors.Is(err, jetonclient.ErrNotFound) {
@@ -228,12 +228,12 @@ func (g *group) deleteAccount(ctx context.Context, c *cli.Client, name string, f
 
 // deleteAccountAndTokens can be repeated after it was interrupted: no node accepts the tokens once
 // the account is deleted, but until they are deleted too, the account cannot be created again.
-func deleteAccountAndTokens(ctx context.Context, c *cli.Client, name string) error {
+func (g *group) deleteAccountAndTokens(ctx context.Context, c *cli.Client, name string) error {
 	deleted := c.Explained(c.API.DeleteRecord(ctx, jetonclient.AccountKind, name, jetonclient.DeleteOptions{Force: true}))
 	if deleted != nil && !cli.IsNotFound(deleted) {
 		return deleted
 	}
-	switch count, err := deleteTokens(ctx, c, name); {
+	switch count, err := g.deleteTokens(ctx, c, name); {
 	case err != nil:
 		return fmt.Errorf("account %s is deleted and no node accepts its tokens, but some of them may be left: %w; delete them with: %s", name, err, c.Command("jeton account delete", "--force", name))
 	case deleted != nil && count == 0:
@@ -243,23 +243,16 @@ func deleteAccountAndTokens(ctx context.Context, c *cli.Client, name string) err
 }
 
 // deleteTokens deletes the account's index tokens, and returns how many there were.
-func deleteTokens(ctx context.Context, c *cli.Client, account string) (count int, err error) {
-	const batch = 10_000
-	for {
-		tokens, err := firstTokens(ctx, c, account, batch)
-		if err != nil {
-			return count, err
-		}
-		for _, token := range tokens {
-			err := c.API.RevokeToken(ctx, account, token)
-			if err != nil && !errors.Is(err, jetonclient.ErrNotFound) {
-				return count, c.Explained(err)
-			}
-		}
-		if count += len(tokens); len(tokens) < batch {
-			return count, nil
-		}
+func (g *group) deleteTokens(ctx context.Context, c *cli.Client, account string) (count int, err error) {
+	var names []string
+	err = c.TokenNames(ctx, account, nil, func(name string) bool {
+		names = append(names, account+"/"+name)
+		return true
+	})
+	if err == nil {
+		_, err = g.p.RevokeTokens(ctx, c, names)
 	}
+	return len(names), err
 }
 
 // firstTokens returns the names of up to n index tokens of the account.

@@ -25,7 +25,7 @@ func TokenCommand(p *cli.Program) *cobra.Command {
 		cli.Named(tokenShowCommand(p, &f)),
 		cli.Named(tokenRotateCommand(p, &f)),
 		tokenRenewCommand(p, &f),
-		orByValue(p, &f, cli.Named(tokenRevokeCommand(p, &f))),
+		orByNames(p, &f, orByValue(p, &f, cli.Named(tokenRevokeCommand(p, &f)))),
 		orByValue(p, &f, tokenInspectCommand(p, &f)),
 		tokenImportCommand(p, &f),
 	)
@@ -185,6 +185,8 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 	return cmd
 }
 
+const fileTokenAdvice = "a file token is deleted on its node, with 'jeton service-tokens delete'"
+
 func tokenRevokeCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "revoke ACCOUNT/NAME",
@@ -196,7 +198,10 @@ func tokenRevokeCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 
 If the file has the previous secret of a rotation, only that is revoked. So to keep a leaked token's
 callers running, rotate it, give them the new secret, and then revoke the leaked one. For an enrolled
-machine, rotate the token with --enroll, and enroll the machine again.`,
+machine, rotate the token with --enroll, and enroll the machine again.
+
+--names-file revokes a list, such as the output of 'jeton token list --unused 90d'. If its names
+lack the account, give ACCOUNT as the argument. A malformed or forbidden row changes nothing.`,
 		Args: cli.AccountAndNameArgs,
 	}
 	output := cli.OutputFlag(cmd.Flags())
@@ -204,7 +209,7 @@ machine, rotate the token with --enroll, and enroll the machine again.`,
 		name := args[0] + "/" + args[1]
 		err := cli.MissingOr(ctx, c.Explained(c.API.RevokeToken(ctx, args[0], args[1])), c.Account, args[0])
 		if cli.IsNotFound(err) {
-			return fmt.Errorf("there is no token %s in the cluster (a file token is deleted on its node, with 'jeton service-tokens delete'); list the tokens with: %s", name, c.Command("jeton token list", "", args[0]))
+			return fmt.Errorf("there is no token %s in the cluster (%s); list the tokens with: %s", name, fileTokenAdvice, c.Command("jeton token list", "", args[0]))
 		}
 		if err != nil {
 			return err

@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+
+	jetonclient "jeton/client"
+	"jeton/internal/errcode"
+)
+
+// RevokeTokens revokes tokens, each named ACCOUNT/NAME, and shows its progress at a terminal. It reports for each
+// name whether the token existed. After an error, found covers only the names that were finished.
+func (p *Program) RevokeTokens(ctx context.Context, c *Client, names []string) (found []bool, err error) {
+	showsProgress := len(names) > jetonclient.MaxRevokedTokens && IsTerminal(p.Stderr)
+	if showsProgress {
+		defer fmt.Fprintln(p.Stderr)
+	}
+	for batch := range slices.Chunk(names, jetonclient.MaxRevokedTokens) {
+		more, err := c.RevokeBatch(ctx, batch)
+		if found = append(found, more...); err != nil {
+			return found, err
+		}
+		if showsProgress {
+			fmt.Fprintf(p.Stderr, "\rrevoking tokens: %d of %d", len(found), len(names))
+		}
+	}
+	return found, nil
+}
+
+// RevokeBatch is one step of RevokeTokens. A node of an earlier release gets a request for each token.
+func (c *Client) RevokeBatch(ctx context.Context, names []string) (found []bool, err error) {
+	if found, err = c.API.RevokeTokens(ctx, names); !HasCode(err, errcode.UnknownRoute) {
+		return found, c.Explained(err)
+	}
+	for _, name := range names {
+		err := c.API.RevokeToken(ctx, path.Dir(name), path.Base(name))
+		if err != nil && !IsNotFound(err) {
+			return found, c.Explained(err)
+		}
+		found = append(found, err == nil)
+	}
+	return found, nil
+}

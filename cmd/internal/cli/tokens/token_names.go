@@ -1,0 +1,99 @@
+package tokens
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/system/localfile"
+	"jeton/security/keyfile"
+	"jeton/security/token"
+)
+
+// orByNames gives the command revoke a further form, which takes a list of tokens.
+func orByNames(p *cli.Program, f *cli.ClientFlags, cmd *cobra.Command) *cobra.Command {
+	file := cmd.Flags().String("names-file", "", "`file` with the table or CSV of 'jeton token list', or one name per line; - for stdin")
+	checkSingle, runSingle := cmd.Args, cmd.RunE
+	cmd.Example += "\n  jeton token revoke --names-file unused.txt"
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case *file == "":
+			return checkSingle(cmd, args)
+		case len(args) > 1 || cmd.Flags().Changed("value-file"):
+			return errors.New("with --names-file, give at most an account, and no --value-file")
+		}
+		return cli.AccountArg(cmd, args)
+	}
+	runList := p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		text, err := p.ReadWith(localfile.DecodeLeniently, *file, maxKeyFile)
+		if err != nil {
+			return err
+		}
+		list, err := readNames(text, strings.Join(args, ""))
+		if err == nil {
+			err = list.checkPermitted(ctx, c)
+		}
+		if err != nil {
+			return fmt.Errorf("nothing was revoked: %w", err)
+		}
+		return list.revoke(ctx, p, c, &cli.Choice{Value: cmd.Flag("output").Value.String()})
+	})
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *file == "" {
+			return runSingle(cmd, args)
+		}
+		return runList(cmd, args)
+	}
+	return cmd
+}
+
+// checkPermitted finds a forbidden account before the first batch is revoked. It revokes a random name in each
+// account, which changes nothing, and which nodes of every release authorize like a real name.
+func (l nameList) checkPermitted(ctx context.Context, c *cli.Client) error {
+	ctx = jetonclient.WithPending(ctx, func(jetonclient.Pending) {})
+	var probes nameList
+	absent := "/permission-check-" + token.NewName()
+	for _, name := range l.names {
+		probes.add(path.Dir(name)+absent, l.lines[name])
+	}
+	for batch := range slices.Chunk(probes.names, jetonclient.MaxRevokedTokens) {
+		_, err := c.RevokeBatch(ctx, batch)
+		for i := 0; i < len(batch) && cli.IsStatus(err, http.StatusForbidden); i++ {
+			if _, err := c.RevokeBatch(ctx, batch[i:i+1]); cli.IsStatus(err, http.StatusForbidden) {
+				return keyfile.RowError{Line: probes.lines[batch[i]], Reason: "you may not revoke the tokens of this account: remove its rows, or ask an administrator"}
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l nameList) revoke(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice) error {
+	found, err := p.RevokeTokens(ctx, c, l.names)
+	if err != nil {
+		return fmt.Errorf("%w\nat least %d of %d names are done; run the same command again for the rest", err, len(found), len(l.names))
+	}
+	var missing []keyfile.RowError
+	for i, name := range l.names {
+		if !found[i] {
+			missing = append(missing, keyfile.RowError{Line: l.lines[name], Reason: "there is no such token in the cluster"})
+		}
+	}
+	noteRows(p, "", missing)
+	revoked := len(found) - len(missing)
+	err = p.Print(output, map[string]int{"revoked": revoked, "not_found": len(missing)}, cli.Text(fmt.Sprintf("%d revoked, %d not found\n", revoked, len(missing))))
+	if err == nil && missing != nil {
+		err = errors.New("unless those tokens were revoked earlier, check their names in 'jeton token list' (" + fileTokenAdvice + ")")
+	}
+	return err
+}

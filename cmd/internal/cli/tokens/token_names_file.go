@@ -1,0 +1,118 @@
+package tokens
+
+import (
+	"cmp"
+	"encoding/csv"
+	"errors"
+	"io"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"jeton/security/keyfile"
+	"jeton/security/token"
+)
+
+// nameList has distinct names of the form ACCOUNT/NAME, and the first line of each.
+type nameList struct {
+	names []string
+	lines map[string]int
+}
+
+func (l *nameList) add(name string, line int) {
+	if l.lines == nil {
+		l.lines = map[string]int{}
+	}
+	if l.lines[name] == 0 {
+		l.names, l.lines[name] = append(l.names, name), line
+	}
+}
+
+// csvSeparator finds a separator after the first word of a line. A table has commas only in later columns.
+var csvSeparator = regexp.MustCompile(`(?m)^[ "]*[\w/-]*[ "]*([,;\t|])`)
+
+// readNames reads the table or CSV of token list, with or without the header, or one name per line. Unless account
+// is "", all tokens must belong to it. Errors quote nothing, because the file may have secrets.
+func readNames(text, account string) (list nameList, err error) {
+	separator, comment := ' ', '#'
+	text = strings.NewReplacer("\n\ufeff", "\n", "\u00a0", " ").Replace(text) // from joined files, and from web pages
+	if match := csvSeparator.FindStringSubmatch(text); match != nil {
+		separator, comment = rune(match[1][0]), 0
+	} else {
+		text = strings.ReplaceAll(text, `"`, "") // in a table, quotation marks need not come in pairs
+	}
+	r := csv.NewReader(strings.NewReader(text))
+	r.Comma, r.Comment, r.FieldsPerRecord, r.TrimLeadingSpace = separator, comment, -1, separator != '\t'
+	var header []string
+	for {
+		cells, err := r.Read()
+		if errors.Is(err, io.EOF) {
+			return list, nil
+		}
+		if broken, ok := errors.AsType[*csv.ParseError](err); ok {
+			return list, keyfile.RowError{Line: broken.StartLine, Reason: `a quotation mark is misplaced: put the whole cell in "…", and double those in it`}
+		}
+		line, _ := r.FieldPos(0)
+		switch columns, whole := asHeader(cells), strings.TrimSpace(strings.Join(cells, "")); {
+		case columns != nil:
+			header = columns
+		case whole == "", line == 1 && (whole == "sep=" || strings.EqualFold(whole, "name")): // Excel's hint, or one column's header
+		default:
+			name, err := nameIn(cells, header, account)
+			if err != nil {
+				return list, keyfile.RowError{Line: line, Reason: err.Error()}
+			}
+			list.add(name, line)
+		}
+	}
+}
+
+// asHeader returns the columns in lower case, or nil unless the cells are the header of a list of tokens.
+func asHeader(cells []string) (columns []string) {
+	for _, cell := range cells {
+		column := strings.ToLower(strings.TrimSpace(cell))
+		if strings.HasSuffix(column, "account") && !strings.Contains(column, "/") {
+			column = "service_account" // if a renamed column were ignored, its tokens would get the argument's account
+		}
+		columns = append(columns, column)
+	}
+	has := func(column string) bool { return slices.Contains(columns, column) }
+	isRow, ofTrusts := has("all") || has("index"), has("issuer")
+	if !has("name") || isRow || ofTrusts || !has("service_account") && !has("nodes") && !has("key") {
+		return nil
+	}
+	return columns
+}
+
+// nameIn returns the ACCOUNT/NAME of a row. header is nil if the file has none.
+func nameIn(cells, header []string, account string) (string, error) {
+	if header == nil && strings.Count(cells[0], "/") == 1 {
+		header = []string{"service_account", "name", "type"}
+	} else if header == nil {
+		header = []string{"name", "nodes"}
+	}
+	cell := func(column string) string {
+		if i := slices.Index(header, column); 0 <= i && i < len(cells) {
+			return strings.TrimPrefix(strings.TrimSpace(cells[i]), "'") // -o csv escapes a leading hyphen
+		}
+		return ""
+	}
+	name := cell("name")
+	if !strings.Contains(name, "/") {
+		name = cmp.Or(cell("service_account"), account) + "/" + name
+	}
+	switch parts := strings.Split(name, "/"); {
+	case token.Redact(cell("name")) != cell("name"):
+		return "", errors.New("it is a secret, not a name: revoke it with --value-file")
+	case cmp.Or(cell("type"), "index") != "index" || cmp.Or(cell("nodes"), "all") != "all":
+		return "", errors.New("it is neither one name nor the row of a replicated token: remove it (" + fileTokenAdvice + ")")
+	case parts[0] == "" && token.ValidName(cell("name")):
+		return "", errors.New("the name has no account: write ACCOUNT/NAME, or run 'jeton token revoke ACCOUNT --names-file FILE'")
+	case len(parts) != 3 || !token.ValidName(parts[0]) || !token.ValidName(parts[1]) || !token.ValidName(parts[2]):
+		return "", errors.New("it has no name of the form ACCOUNT/NAME: give the table or CSV of 'jeton token list', or one name per line")
+	case account != "" && path.Dir(name) != account:
+		return "", errors.New("the token belongs to a different account: remove the row, or leave out the command's argument")
+	}
+	return name, nil
+}

@@ -1,0 +1,43 @@
+package tokens
+
+import (
+	"strings"
+	"testing"
+
+	"jeton/internal/testing/testkit"
+)
+
+func TestAListOfNamesIsReadAsPeopleSaveIt(t *testing.T) {
+	for form, text := range map[string]string{
+		"names":             "# old hosts\n shop/web/a \n\n-b\nshop/web/a",
+		"first column":      "NAME\na\n-b\n",
+		"table after grep":  "a   all  -  \"ann  read,write\n-b  all  -  bob\n",
+		"joined tables":     "NAME  NODES\na  all\n\ufeffNAME  NODES  ONLY ROLES\n-b  all  read\n",
+		"CSV after grep":    "shop/web,a,index,\nshop/web,'-b,index,\n",
+		"spreadsheet":       "sep=;\nNote;Name;Service_Account\n\"two\nlines\";a;shop/web\n;;\n#12;-b;shop/web\n",
+		"tabs and quotes":   "\"service_account\"\t\"name\"\n\"shop/web\"\t\"a\"\nshop/web\t-b\n",
+		"account then name": "shop/web a\nshop/web -b\n",
+	} {
+		if list, err := readNames(text, "shop/web"); err != nil || strings.Join(list.names, " ") != "shop/web/a shop/web/-b" {
+			t.Errorf("%s: %v, %v", form, list.names, err)
+		}
+	}
+}
+
+func TestABadRowOfNamesIsReportedByItsNumber(t *testing.T) {
+	for text, want := range map[string]string{
+		"shop/web/a\n\nb":                          "row 3: the name has no account",
+		"shop/web/*":                               "row 1: it has no name",
+		"shop/web":                                 "row 1: it has no name",
+		"shop/web/a shop/web/b":                    "row 1: it is neither",
+		"NAME  NODES\nelastic/kibana/a  node1":     "row 2: it is neither",
+		"elastic/kibana,a,file":                    "row 1: it is neither",
+		"service_account,name,issuer\na/b,main,ci": "row 1: ",
+		"shop/web,a\nshop/web,\"b\nshop/web,c":     "row 2: a quotation mark",
+	} {
+		_, err := readNames(text, "")
+		testkit.WantError(t, err, want)
+	}
+	_, err := readNames("Service Account,Name,Nodes\nshop/api,a,", "shop/web")
+	testkit.WantError(t, err, "different account")
+}
