@@ -74,7 +74,7 @@ var commands = []row{
 	{"node list", one, "NAME"},
 	{"settings list", one, "oauth.issuer"},
 	{"whoami", one, "elastic"},
-	{"status", search, ""},
+	{"status", all, ""}, // it judges every service; the command's own test shows that more tokens cost no bytes
 	{"status -o json", all, "findings"},
 	{"export", all, "shop/orders"},
 	{"export shop", all, "shop/orders"},
@@ -100,7 +100,7 @@ var pages = []row{
 	{"/create-trust?account=shop/web", one, "github"},
 	{"/explain-trusts", one, "form"},
 	{"/issuers", search, "github"},
-	{"/issuer?issuer=github", one, "github"},
+	{"/issuer?issuer=github", all, "github"}, // it lists all trusts, because they have this issuer
 	{"/users", all, "alice"},
 	{"/user?user=alice", one, "alice"},
 	{"/people", search, "carol"},
