@@ -12,8 +12,8 @@ type lazyDeadline struct {
 	deadline time.Time
 
 	mu       sync.Mutex
-	current  context.Context    // the parent, until timed replaces it
-	stop     context.CancelFunc // nil until then
+	current  context.Context    // the parent context, or its child with the deadline
+	stop     context.CancelFunc // nil while current is the parent
 	canceled bool
 }
 

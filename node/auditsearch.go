@@ -47,6 +47,13 @@ func (l auditLog) Drain(ctx context.Context) {
 	}
 }
 
+// Flush is like Drain, but also waits for pipes.
+func (l auditLog) Flush(ctx context.Context) {
+	for _, f := range l {
+		f.Drain(ctx)
+	}
+}
+
 // excluded returns the kinds that the query asks for and the settings leave out.
 func (l auditLog) excluded(q audit.Query) audit.Kinds {
 	missing := q.Kinds()

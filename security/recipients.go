@@ -13,7 +13,6 @@ import (
 	"jeton/internal/person"
 	"jeton/security/account"
 	"jeton/security/internal/lifetime"
-	"jeton/security/internal/listing"
 	"jeton/security/token"
 )
 
@@ -96,11 +95,11 @@ func (s *Service) searchCreator(ctx context.Context, who Identity, name string) 
 	if err != nil {
 		return nil, err
 	}
-	return s.findCreator(ctx, who, visible, name, "")
+	return s.findCreator(ctx, who, visible, name)
 }
 
-// findCreator finds out whom the name means. With a match, the search is only good for the tokens that match.
-func (s *Service) findCreator(ctx context.Context, who Identity, visible visible, name, match string) (*creatorSearch, error) {
+// findCreator finds out whom the name means. It reads all visible records, because any of them can make the name ambiguous.
+func (s *Service) findCreator(ctx context.Context, who Identity, visible visible, name string) (*creatorSearch, error) {
 	if person.Plain(name) == "" || token.HasSecret(name) { // responses repeat the name
 		return nil, &ArgumentError{"the name is empty or looks like a token: give that of a user, a person or a service account"}
 	}
@@ -112,37 +111,10 @@ func (s *Service) findCreator(ctx context.Context, who Identity, visible visible
 	if !visible.all {
 		q.warn("only the accounts that are delegated to you were searched")
 	}
-	if match == "" || !q.resolveAmong(listing.NewTokenPattern(match), name) {
-		q.principals = q.recorded()
-		q.wanted, err = q.resolve(name)
-	}
+	q.principals = q.recorded()
+	q.wanted, err = q.resolve(name)
 	maps.DeleteFunc(q.principals, func(principal string, _ bool) bool { return !person.Same(principal, q.wanted) })
 	return q, err
-}
-
-// resolveAmong tries to resolve a name from the selected tokens, the users and the people. It returns false if a
-// refusal or a warning is due, because their texts depend on all records.
-func (q *creatorSearch) resolveAmong(pattern listing.TokenPattern, name string) bool {
-	q.principals = map[string]bool{}
-	for t := range q.visible.matching(q.state, pattern) {
-		r := recipientsOf(t, q.now)
-		if r.assumed {
-			return false
-		}
-		q.principals[r.current], q.principals[r.previous] = true, true
-	}
-	if q.caller.May(account.ActionGetUser) {
-		for p := range q.state.People() {
-			q.principals[p.Principal()] = true
-		}
-		if _, exists := q.state.User(name); exists {
-			q.principals[name] = true
-		}
-	}
-	delete(q.principals, "")
-	var err error
-	q.wanted, err = q.resolve(name)
-	return err == nil
 }
 
 // received reports whether the wanted principal was given the token's secret, or its previous secret.

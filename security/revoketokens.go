@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
@@ -22,8 +23,9 @@ const MaxDeletedTokens = 1000
 // each name whether the token existed. If any name is invalid or forbidden, nothing is deleted. The caller needs the
 // privilege even for its own token.
 func (s *Service) DeleteServiceTokens(ctx context.Context, who Identity, names []string) (found []bool, err error) {
+	// The required action depends on the names, so a malformed request is authorized like a list of accounts.
 	malformed := func(format string, number int) error {
-		_, denial := s.authorizeList(ctx, who, account.ActionGetServiceAccounts) // only valid names say which action is needed
+		_, denial := s.authorizeList(ctx, who, account.ActionGetServiceAccounts)
 		return cmp.Or[error](denial, &ArgumentError{fmt.Sprintf(format, number)})
 	}
 	if len(names) == 0 || len(names) > MaxDeletedTokens {
@@ -59,23 +61,19 @@ func (s *Service) deleteBatch(ctx context.Context, deletions []fsm.DeleteService
 	if err != nil {
 		return nil, err
 	}
-	// Unknown names stay out of the log, because no budget limits how many a team can invent.
-	var commands []fsm.Command
-	var positions []int
-	for i, c := range deletions {
-		if _, exists := state.ServiceToken(c.Account, c.Name); exists {
-			commands, positions = append(commands, &c), append(positions, i)
-		}
-	}
 	found = make([]bool, len(deletions))
+	commands, positions := effectiveDeletions(state, deletions)
+	if commands != nil {
+		done, err := s.batches.Take(ctx, s.directory.budgets(state).Of(deletions[positions[0]].Account).Name)
+		if err != nil {
+			return nil, ErrOverloaded
+		}
+		defer done()
+		commands, positions = effectiveDeletions(s.state.Current(), deletions) // an earlier turn may have had the same names
+	}
 	if commands == nil { // an interrupted request may have deleted them without waiting for the members
 		return found, s.proposer.confirm(ctx, Revocations{Accounts: accounts})
 	}
-	done, err := s.batches.Take(ctx, s.directory.budgets(state).Of(deletions[positions[0]].Account).Name)
-	if err != nil {
-		return nil, ErrOverloaded
-	}
-	defer done()
 	codes, err := s.proposer.revokeAll(ctx, commands, revoked{accounts: accounts})
 	if err != nil {
 		return nil, err
@@ -86,10 +84,32 @@ func (s *Service) deleteBatch(ctx context.Context, deletions []fsm.DeleteService
 	return found, nil
 }
 
+// effectiveDeletions returns the first deletion of each existing token, and its position. Unknown and repeated names
+// stay out of the log, because no budget limits how many of them a team can send.
+func effectiveDeletions(state *fsm.State, deletions []fsm.DeleteServiceToken) (commands []fsm.Command, positions []int) {
+	seen := map[fsm.DeleteServiceToken]bool{}
+	for i, c := range deletions {
+		if _, exists := state.ServiceToken(c.Account, c.Name); exists && !seen[c] {
+			seen[c] = true
+			commands, positions = append(commands, &c), append(positions, i)
+		}
+	}
+	return commands, positions
+}
+
+// flush waits briefly until the recorded events are written. Unlike drain, it also waits for a pipe.
+func (t *auditTrail) flush(ctx context.Context) {
+	if log, queues := t.auditor.(interface{ Flush(context.Context) }); queues {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		log.Flush(ctx)
+	}
+}
+
 // revokeAll is propose for revocations of feature level 1 that grant and store nothing, and so need no fsm.Guard.
 // Each command has its own entry and audit event, but all share one barrier.
 func (p *proposer) revokeAll(ctx context.Context, commands []fsm.Command, what revoked) ([]fsm.Code, error) {
-	p.audit.drain() // successive batches could overflow the audit queue
+	p.audit.flush(ctx) // successive batches could overflow the audit queue
 	_, _, err := p.authorizeAgain(ctx)
 	if err != nil {
 		return nil, err

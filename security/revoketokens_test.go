@@ -45,3 +45,13 @@ func TestAForgottenBatchIsNotReportedAsNotFound(t *testing.T) {
 		t.Errorf("found %v, %v", found, err)
 	}
 }
+
+func TestRepeatingANameInABatchAddsNothingToTheLog(t *testing.T) {
+	n := oneNode(t)
+	n.create("t")
+	n.Log.Revocations = 0
+	_, err := n.DeleteServiceTokens(t.Context(), elastic, slices.Repeat([]string{fleet + "/t"}, MaxDeletedTokens))
+	if err != nil || n.Log.Revocations != 1 {
+		t.Errorf("the log got %d entries, %v", n.Log.Revocations, err)
+	}
+}

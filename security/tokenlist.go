@@ -47,7 +47,7 @@ func (s *Service) ListTokens(ctx context.Context, who Identity, f TokenFilter) (
 	}
 	var creator *creatorSearch
 	if f.CreatedBy != nil {
-		if creator, err = s.findCreator(ctx, who, visible, *f.CreatedBy, f.Match); err != nil {
+		if creator, err = s.findCreator(ctx, who, visible, *f.CreatedBy); err != nil {
 			return list, err
 		}
 		list.Incomplete = creator.incomplete

@@ -34,8 +34,8 @@ func (s *Service) NoteUses(ctx context.Context) error {
 	return s.uses.Record(ctx, s.state, s.proposer.outcomeOf)
 }
 
-// Purge drops the expired records, up to 500 in one entry; more is true if there may be
-// others. It only frees memory: expired credentials are refused anyway. Once none is left, it
+// Purge drops the expired records, up to 500 in one entry; more is true if a restore has interrupted it.
+// It only frees memory: expired credentials are refused anyway. Once none is left, it
 // corrects the times that a wrong clock has put in the future. The leader calls it.
 func (s *Service) Purge(ctx context.Context) (more bool, err error) {
 	reached := s.bounds.Reached()

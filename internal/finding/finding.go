@@ -35,7 +35,7 @@ type Finding struct {
 	Page     string   `json:"-"` // the console's page with the details
 
 	state State // what Services become, unless the finding is a notice
-	// beyondSample counts the tokens that this finding stands for, because a Sample had no room for them.
+	// beyondSample is the number of tokens that this finding counts without naming them.
 	beyondSample int
 	others       string // the line about the similar findings that Shorten has left out
 }

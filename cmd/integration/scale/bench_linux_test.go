@@ -68,6 +68,8 @@ func BenchmarkScale(b *testing.B) {
 		if bytes.exceeds(r.aim.bytes) || command.exceeds(r.aim.time) || node.exceeds(r.aim.time) && node.many-node.few > nodeNoise {
 			verdict = "  MISSED"
 			b.Fail()
+		} else if node.exceeds(r.aim.time) {
+			verdict = "  missed by less than the noise"
 		}
 		fmt.Printf("%-54s%27s%27s%27s  %g, %g%s\n", r.line, bytes, command, node, r.aim.bytes, r.aim.time, verdict)
 	}

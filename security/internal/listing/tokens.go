@@ -29,6 +29,9 @@ func (p TokenPattern) Has(account, name string) bool {
 		return true
 	}
 	name = account + "/" + name
+	if len(p.whole) > 2*len(name)+1 { // at most every second character is a star, so the pattern need not be read
+		return false
+	}
 	return wildcard.MatchStars(p.whole, name) || wildcard.MatchStars(p.below, name)
 }
 

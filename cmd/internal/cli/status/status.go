@@ -50,12 +50,12 @@ func StatusCommand(p *cli.Program) *cobra.Command {
 within 30 days.
 
 The text has at most 60 lines. If more would be needed, similar findings are grouped,
-and long lists are replaced by a count. --all and -o json show everything.
+and long lists are replaced by a count. --all and -o json show every node and finding.
 
 The exit code is 0 whatever the status is. Use 'jeton health' in scripts.`,
 		Args: cobra.NoArgs,
 	}
-	all := cmd.Flags().Bool("all", false, "show every node, finding and expiring token, however long the text becomes")
+	all := cmd.Flags().Bool("all", false, "do not shorten the text")
 	output := cli.OutputFlag(cmd.Flags())
 	f.Register(cmd.Flags())
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
@@ -142,5 +142,5 @@ func (s *clusterStatus) readTokens(ctx context.Context, c *cli.Client, g *gather
 			return err
 		}
 	}
-	return tokens.IndexTokens(ctx, c, "", add)
+	return tokens.IndexTokens(ctx, c, add)
 }

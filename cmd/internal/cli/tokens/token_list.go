@@ -229,10 +229,9 @@ func tokensOf(ctx context.Context, c *cli.Client, account, match string, yield f
 	return report.Files.Asked, err
 }
 
-// IndexTokens yields the tokens of all accounts, without file tokens. If unused is a time, it
-// yields only those that nobody has used for it.
-func IndexTokens(ctx context.Context, c *cli.Client, unused string, yield func(TokenInfo) error) error {
-	_, err := findTokens(ctx, c, jetonclient.TokenFilter{UnusedFor: cli.APITime(unused).Duration()}, yield)
+// IndexTokens yields the tokens of all accounts, without file tokens.
+func IndexTokens(ctx context.Context, c *cli.Client, yield func(TokenInfo) error) error {
+	_, err := findTokens(ctx, c, jetonclient.TokenFilter{}, yield)
 	return err
 }
 

@@ -81,7 +81,7 @@ func (l nameList) checkPermitted(ctx context.Context, c *cli.Client) error {
 func (l nameList) revoke(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice) error {
 	found, err := p.RevokeTokens(ctx, c, l.names)
 	if err != nil {
-		return fmt.Errorf("%w\nat least %d of %d names are done; run the same command again for the rest", err, len(found), len(l.names))
+		return fmt.Errorf("%w\nat least %d of %d names are done; run the same command again for the rest, with other credentials if the list has your own token", err, len(found), len(l.names))
 	}
 	var missing []keyfile.RowError
 	for i, name := range l.names {

@@ -79,7 +79,7 @@ func asHeader(cells []string) (columns []string) {
 	}
 	has := func(column string) bool { return slices.Contains(columns, column) }
 	isRow, ofTrusts := has("all") || has("index"), has("issuer")
-	if !has("name") || isRow || ofTrusts || !has("service_account") && !has("nodes") && !has("key") {
+	if !has("name") || isRow || ofTrusts || !has("service_account") && !has("nodes") {
 		return nil
 	}
 	return columns
@@ -103,6 +103,8 @@ func nameIn(cells, header []string, account string) (string, error) {
 		name = cmp.Or(cell("service_account"), account) + "/" + name
 	}
 	switch parts := strings.Split(name, "/"); {
+	case strings.HasPrefix(cells[0], "#"): // in a column of notes, it may or may not mean a comment
+		return "", errors.New("CSV has no comments: remove the row to keep the token, or the # to revoke it")
 	case token.Redact(cell("name")) != cell("name"):
 		return "", errors.New("it is a secret, not a name: revoke it with --value-file")
 	case cmp.Or(cell("type"), "index") != "index" || cmp.Or(cell("nodes"), "all") != "all":

@@ -14,7 +14,7 @@ func TestAListOfNamesIsReadAsPeopleSaveIt(t *testing.T) {
 		"table after grep":  "a   all  -  \"ann  read,write\n-b  all  -  bob\n",
 		"joined tables":     "NAME  NODES\na  all\n\ufeffNAME  NODES  ONLY ROLES\n-b  all  read\n",
 		"CSV after grep":    "shop/web,a,index,\nshop/web,'-b,index,\n",
-		"spreadsheet":       "sep=;\nNote;Name;Service_Account\n\"two\nlines\";a;shop/web\n;;\n#12;-b;shop/web\n",
+		"spreadsheet":       "sep=;\nNote;Name;Service_Account\n\"two\nlines\";a;shop/web\n;;\nsee #12;-b;shop/web\n",
 		"tabs and quotes":   "\"service_account\"\t\"name\"\n\"shop/web\"\t\"a\"\nshop/web\t-b\n",
 		"account then name": "shop/web a\nshop/web -b\n",
 	} {
@@ -27,6 +27,8 @@ func TestAListOfNamesIsReadAsPeopleSaveIt(t *testing.T) {
 func TestABadRowOfNamesIsReportedByItsNumber(t *testing.T) {
 	for text, want := range map[string]string{
 		"shop/web/a\n\nb":                          "row 3: the name has no account",
+		"note,service_account,name\n#keep,a/b,c":   "row 2: CSV has no comments",
+		"NAME  KEY LAST USED\nshop/web/a  never":   "row 1: it is neither", // the token's new secret may be in use
 		"shop/web/*":                               "row 1: it has no name",
 		"shop/web":                                 "row 1: it has no name",
 		"shop/web/a shop/web/b":                    "row 1: it is neither",

@@ -23,6 +23,9 @@ Uses are recorded by the hour, and shown after about a minute.`,
 	}
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		if err := cli.SelectionArg(cmd, args[1:]); err != nil { // the name becomes a part of a URL
+			return err
+		}
 		var found *TokenInfo
 		asked, err := tokensOf(ctx, c, args[0], args[0]+"/"+args[1], func(t TokenInfo) error {
 			if t.Name == args[1] && found == nil { // the cluster's token comes before a file token of the same name
