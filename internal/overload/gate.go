@@ -213,6 +213,7 @@ func (g *Gate) round(stopping bool) (parked bool) {
 		for share := class.share(); share > 0 && !queue.empty(); {
 			w := queue.pop()
 			if w.gone() {
+				queue.noteAbandoned(w, now)
 				w.admitted <- false
 			} else {
 				w.admitted <- true

@@ -167,3 +167,18 @@ func TestAStoppedGateLeavesNobodyParked(t *testing.T) {
 		}
 	})
 }
+
+func TestAFloodIsShedEvenIfItsClientsGiveUpBeforeTheNodeDoes(t *testing.T) {
+	withNode(t, func(n *node) {
+		gateway := Party{Source: "192.0.2.1"}
+		n.slowDown(100 * time.Millisecond)
+		impatient, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		n.offer(impatient, Handshake, gateway, 30)
+		n.offer(context.Background(), Handshake, gateway, 30)
+		time.Sleep(1250 * time.Millisecond)
+		if !n.ShedsConnection(gateway.Source) || n.ShedsConnection("192.0.2.2") {
+			t.Error("the node must close the new connections of the gateway, and only those")
+		}
+	})
+}

@@ -62,6 +62,14 @@ func (q *fairQueue) popOverdue(now, patience time.Duration) (overdue []waiter) {
 	return overdue
 }
 
+// noteAbandoned counts a client that has given up after a long wait as an overflow. Otherwise clients with less
+// patience than the queue would never make it overflow.
+func (q *fairQueue) noteAbandoned(w waiter, now time.Duration) {
+	if now-w.since > longestBurst {
+		q.overflowsUntil = now + longestBurst
+	}
+}
+
 func (q *fairQueue) forgetIfEmpty(l *line) (forgotten bool) {
 	if len(l.waiters) == 0 {
 		delete(q.lines, l.party)
