@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"runtime"
 	"slices"
 	"sync"
 
@@ -47,6 +48,8 @@ type earlyLog struct {
 func (l earlyLog) StoreLogs(entries []*raft.Log) error {
 	if len(entries) > 0 && l.c.leadsIn(entries[0].Term) {
 		l.transport.send(entries, l.c.raft.CommitIndex(), l.c.configuration())
+		// The followers have further to go, and the write would keep their messages waiting for another thread.
+		runtime.Gosched()
 	}
 	return l.LogStore.StoreLogs(entries)
 }
