@@ -79,9 +79,9 @@ func etcdPut(url string) func() (client, error) {
 	return etcdClients(url, func(conn *grpc.ClientConn) error { return putKey(conn, randomName()) })
 }
 
-// etcdReads stores this many keys, and prepares clients that read each key in turn. The reads are serializable,
+// fillEtcd stores this many keys, and returns a call that reads each key in turn. The reads are serializable,
 // which means that the member does not ask the leader.
-func etcdReads(url string, count int) (func() (client, error), error) {
+func fillEtcd(url string, count int) (read etcdCall, err error) {
 	conn, err := dialEtcd(url)
 	if err != nil {
 		return nil, err
@@ -94,13 +94,22 @@ func etcdReads(url string, count int) (func() (client, error), error) {
 		keys[i] = randomName()
 		storing.Go(func() error { return putKey(conn, keys[i]) })
 	}
-	read := func(conn *grpc.ClientConn) error { return readKey(conn, keys[numbers.Add(1)%int64(count)]) }
-	return etcdClients(url, read), storing.Wait()
+	return func(conn *grpc.ClientConn) error { return readKey(conn, keys[numbers.Add(1)%int64(count)]) }, storing.Wait()
+}
+
+type etcdCall func(*grpc.ClientConn) error
+
+// separateEtcdClients prepares clients with a connection each, like the clients of Jeton.
+func separateEtcdClients(url string, call etcdCall) func() (client, error) {
+	return func() (client, error) {
+		conn, err := dialEtcd(url)
+		return client{do: func() error { return call(conn) }, close: func() { _ = conn.Close() }}, err
+	}
 }
 
 // etcdClients prepares clients that share one connection, as the users of etcd's own client do. That is etcd's best
 // case, because concurrent calls then share their system calls. The connection stays open until the program exits.
-func etcdClients(url string, call func(*grpc.ClientConn) error) func() (client, error) {
+func etcdClients(url string, call etcdCall) func() (client, error) {
 	conn, err := dialEtcd(url)
 	return func() (client, error) {
 		return client{do: func() error { return call(conn) }, close: func() {}}, err

@@ -89,7 +89,7 @@ func measureAuthentications(c *cluster, empty *processes, others rivals, tokens 
 	limit := newSubject("limit: an empty handler", nil, empty.pids, authentications(empty.urls[0], tokens))
 	local := newSubject("authenticate, follower", limit, c.pids(), authentications(follower.url, tokens))
 	reads := []*subject{limit, newSubject("authenticate, leader", limit, c.pids(), authentications(leader.url, tokens)), local}
-	var before, read *subject
+	var before *subject
 	if old := others.baseline; old != nil {
 		_, follower, err := old.roles()
 		if err != nil {
@@ -98,15 +98,20 @@ func measureAuthentications(c *cluster, empty *processes, others rivals, tokens 
 		before = newSubject(released(*baseline).name+": authenticate, follower", limit, old.pids(), authentications(follower.url, others.tokens))
 		reads = append(reads, before)
 	}
+	var etcdReads []*subject
 	if etcd := others.etcd; etcd != nil {
-		read = newSubject("etcd: local read, follower", limit, etcd.pids, nil)
-		if read.dial, err = etcdReads(etcd.urls[1%len(etcd.urls)], len(tokens)); err != nil {
+		follower := etcd.urls[1%len(etcd.urls)]
+		read, err := fillEtcd(follower, len(tokens))
+		if err != nil {
 			return err
 		}
-		reads = append(reads, read)
+		etcdReads = []*subject{
+			newSubject("etcd: read, a connection each", limit, etcd.pids, separateEtcdClients(follower, read)),
+			newSubject("etcd: read, one shared connection", limit, etcd.pids, etcdClients(follower, read)),
+		}
 	}
 	fmt.Printf("\nauthenticate with %d tokens in turn:", len(tokens))
-	if err := compare(reads...); err != nil {
+	if err := compare(append(reads, etcdReads...)...); err != nil {
 		return err
 	}
 	for _, n := range *clients {
@@ -114,8 +119,8 @@ func measureAuthentications(c *cluster, empty *processes, others rivals, tokens 
 		if before != nil {
 			atLeast(ofBaseline, local.ratio(before, n), "  authenticate / the baseline release")
 		}
-		if read != nil {
-			atLeast(1.1, local.ratio(read, n), "  authenticate / etcd's local read")
+		for _, read := range etcdReads {
+			atLeast(1.1, local.ratio(read, n), "  authenticate / %s", read.name)
 		}
 	}
 	return nil
