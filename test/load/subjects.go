@@ -155,12 +155,13 @@ func measureWrites(c *cluster, others rivals, dir string) error {
 	}
 	var before, put *subject
 	if old := others.baseline; old != nil {
-		leader, _, err := old.roles()
+		leader, follower, err := old.roles()
 		if err != nil {
 			return err
 		}
 		before = newSubject(released(*baseline).name+": create, leader", limit, old.pids(), creates(leader.url))
-		writes = append(writes, before)
+		// The follower's row also makes both clusters grow alike, so that their snapshots cost the same.
+		writes = append(writes, before, newSubject(released(*baseline).name+": create, follower", limit, old.pids(), creates(follower.url)))
 	}
 	if etcd := others.etcd; etcd != nil {
 		put = newSubject("etcd: put, leader", limit, etcd.pids, etcdPut(etcd.urls[0]))
