@@ -143,8 +143,8 @@ paths:
     post:
       operationId: revokeTokens
       summary: Revoke up to 1,000 tokens by their names
-      description: A team revokes those of its accounts, and `manage_service_account` covers only built-in accounts. If any name is invalid or forbidden, nothing is revoked.
-      x-privileges: [manage_service_account]
+      description: A team revokes those of its accounts, and `manage_service_account` covers only built-in accounts. If any name is invalid or forbidden, nothing is revoked. A repeated name is found only once.
+      x-privileges: [manage_security]
       requestBody:
         required: true
         schema:

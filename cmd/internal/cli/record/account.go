@@ -34,7 +34,7 @@ program. It has roles, and proves who it is with its tokens:
 		g.asking(accountWriteCommand(g, Update)),
 		accountEnableCommand(g, "enable", "Enable a service account and its tokens", true),
 		accountEnableCommand(g, "disable", "Disable a service account: no node accepts its tokens until it is enabled", false),
-		described(g.asking(g.delete("also revoke and delete its tokens and trusts", g.deleteAccount)), "Delete a service account", ""),
+		described(g.asking(g.delete("also revoke and delete its tokens and trusts; run it again if it is interrupted", g.deleteAccount)), "Delete a service account", ""),
 	)
 }
 

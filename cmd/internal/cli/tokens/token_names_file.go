@@ -108,7 +108,7 @@ func nameIn(cells, header []string, account string) (string, error) {
 	case token.Redact(cell("name")) != cell("name"):
 		return "", errors.New("it is a secret, not a name: revoke it with --value-file")
 	case cmp.Or(cell("type"), "index") != "index" || cmp.Or(cell("nodes"), "all") != "all":
-		return "", errors.New("it is neither one name nor the row of a replicated token: remove it (" + fileTokenAdvice + ")")
+		return "", errors.New("it is neither one name nor the row of a replicated token: remove notes and file tokens, and list the tokens without --imported")
 	case parts[0] == "" && token.ValidName(cell("name")):
 		return "", errors.New("the name has no account: write ACCOUNT/NAME, or run 'jeton token revoke ACCOUNT --names-file FILE'")
 	case len(parts) != 3 || !token.ValidName(parts[0]) || !token.ValidName(parts[1]) || !token.ValidName(parts[2]):
