@@ -6,7 +6,7 @@ GO        ?= go
 RELEASE   ?= a248c1ed
 # Code that is newer than this commit is linted. It does not move with the releases.
 LINTBASE  ?= dda1b1e
-# The bounds that `make load` sets for guards are relative to this release, so it does not move either.
+# `make load` compares guards, authentications and creates with this release, so it does not move either.
 LOADBASE  ?= 63ae083e
 # The last release without checksums, and whose guards do not limit their checks. `make load` needs both.
 LOADOLD   ?= 66b49c23
@@ -299,7 +299,7 @@ load: build ## three nodes behind real gateways, beside their limits and peers: 
 	bin/load -program bin/jeton -baseline bin/releases/$(LOADBASE) -old bin/releases/$(LOADOLD) -latest bin/releases/$(RELEASE) -without-rawconn bin/jeton-norawconn -oauth2-proxy bin/oauth2-proxy $(if $(ETCD),-etcd bin/etcd) $(LOAD)
 
 # PARTS='guards million' measures only those; test/load/figures.sh has the names.
-figures: build ## every figure of docs/operate/performance.md, in 40 minutes on an idle machine
+figures: build ## most figures of docs/operate/performance.md, in 40 minutes on an idle machine
 	GOBIN="$(CURDIR)/bin" $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@$(OAUTH2PROXY)
 	cd test && $(GO) build -o ../bin/ ./load ./load/herd
 	GO="$(GO)" sh test/load/figures.sh $(PARTS)

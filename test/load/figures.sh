@@ -1,5 +1,5 @@
 #!/bin/sh
-# Measures every figure of docs/operate/performance.md, with the programs that `make figures` has built.
+# Measures the figures of docs/operate/performance.md, with the programs that `make figures` has built.
 # Arguments select parts. A part that fails does not stop the others, but the exit code is then 1.
 set -u
 go=${GO:-go}
@@ -32,6 +32,8 @@ measure() {
 		bench ./httpapi Growth 300ms || status=1
 		bench ./security 'JWTAtAGateway|Person|SlowHash' 300ms || status=1
 		bench ./security/internal/calls Pairs 1x || status=1
+		bench ./security Purge 5x || status=1
+		bench ./cmd/integration/tokens DeleteAccount 1x || status=1
 		bench ./cmd/integration/services Apply 3x || status=1
 		"$go" test -vet=off -count 1 -v -run TheDefaultBudgetHolds ./fsm || status=1
 		return $status
