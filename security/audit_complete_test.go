@@ -87,12 +87,13 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 		"p.log.Commit":               {"commit"},
 		"p.log.Revoke":               {"commit"},
 		"p.commit":                   {"carryOut"},
+		"revokeEntries":              {"revokeAll"},
 		"s.peers.Remove":             {"RemoveNode", "LocalRemoveNode"},
 		"s.peers.Leave":              {"Leave"},
 		"s.peers.SetVoting":          {"setVoting"},
 		"s.peers.TransferLeadership": {"TransferLeadership"},
 		"p.carryOut":                 {"propose", "endUnboundTokens"}, // which completes an audited change
-		"checkAction":                {"Authorize", "authorizeAgain"},
+		"checkAction":                {"authorizeRead", "authorizeAgain"},
 		"checkClaims":                {"authorizeClaim", "AuthorizeEarly", "authorizeAgain"},
 		"d.judge":                    {"checkClaims", "Permits", "creatorMayEnroll"}, // refuseEnrollment audits the last
 		"denied":                     {"checkAction", "checkClaims", "judge"},
