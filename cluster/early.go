@@ -48,7 +48,7 @@ type earlyLog struct {
 func (l earlyLog) StoreLogs(entries []*raft.Log) error {
 	if len(entries) > 0 && l.c.leadsIn(entries[0].Term) {
 		l.transport.send(entries, l.c.raft.CommitIndex(), l.c.configuration())
-		// The followers have further to go, and the write would keep their messages waiting for another thread.
+		// Let the senders run before the write blocks this thread: a commit waits longest for the followers.
 		runtime.Gosched()
 	}
 	return l.LogStore.StoreLogs(entries)

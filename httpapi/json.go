@@ -103,9 +103,7 @@ func (o object) send(w io.Writer) error {
 
 // MarshalJSON implements json.Marshaler.
 func (o object) MarshalJSON() ([]byte, error) {
-	var b bytes.Buffer
-	err := o.write(&b)
-	return b.Bytes(), err
+	return encode(o)
 }
 
 // encode returns compact JSON. Like Elasticsearch, it does not escape <, > and &. It does

@@ -24,7 +24,7 @@ type TokenFilter struct {
 
 func (f TokenFilter) selects(state *fsm.State, t *fsm.ServiceToken, now time.Time) bool {
 	search := TokenSearch{Imported: f.Imported, ExpiresWithin: f.ExpiresWithin}
-	if f.OrAtRisk && (OldValueInUse(t, now) || t.Renewal != nil && t.Renewal.SecondHolder.At != 0) {
+	if f.OrAtRisk && (OldValueInUse(t, now) || hasSecondHolder(t)) {
 		search.ExpiresWithin = 0
 	}
 	return search.selects(state, t, now)

@@ -130,7 +130,7 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 }
 
 func (q TokenSearch) selects(state *fsm.State, t *fsm.ServiceToken, now time.Time) bool {
-	twoHolders := t.Renewal != nil && t.Renewal.SecondHolder.At != 0
+	twoHolders := hasSecondHolder(t)
 	switch {
 	case q.Actionable && (q.Imported && t.Previous != nil || q.SecondHolder && lifetime.HasExpired(t, now) || q.OldValueInUse && twoHolders):
 		return false
@@ -148,6 +148,10 @@ func (q TokenSearch) selects(state *fsm.State, t *fsm.ServiceToken, now time.Tim
 		return false
 	}
 	return q.Text == "" || strings.Contains(t.Account+"/"+t.Name, q.Text)
+}
+
+func hasSecondHolder(t *fsm.ServiceToken) bool {
+	return t.Renewal != nil && t.Renewal.SecondHolder.At != 0
 }
 
 // TokenUse sums up the index-backed tokens of an account.

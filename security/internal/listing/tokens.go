@@ -29,13 +29,14 @@ func (p TokenPattern) Has(account, name string) bool {
 		return true
 	}
 	name = account + "/" + name
-	if len(p.whole) > 2*len(name)+1 { // at most every second character is a star, so the pattern need not be read
+	if len(p.whole) > 2*len(name)+1 { // too long to match, even if every second character is a star
 		return false
 	}
 	return wildcard.MatchStars(p.whole, name) || wildcard.MatchStars(p.below, name)
 }
 
-// Accounts returns the sorted accounts that may have selected tokens. It reads one token of each.
+// Accounts returns the sorted accounts that may have selected tokens. It reads one token of each account,
+// because State.Owners leaves out the built-in accounts.
 func (p TokenPattern) Accounts(state *fsm.State) (accounts []string) {
 	prefix, _, hasStar := strings.Cut(p.whole, "*")
 	if parts := strings.Split(prefix, "/"); len(parts) > 2 {
