@@ -9,7 +9,7 @@ import (
 // every member runs a release that knows it (see RaiseLevel), and only then may the
 // commands of that level be proposed. A release that adds commands raises Level, and
 // gives them that level in the table.
-const Level = 16
+const Level = 17
 
 // slowLeaderLevel is the feature level of the setting autopilot.replace_slow_leader.
 const slowLeaderLevel = 16
