@@ -92,6 +92,7 @@ type AccountCalls struct {
 type Grant struct {
 	Service, Rule  string
 	Methods, Paths []string
+	Expires        time.Time // zero for a permanent rule
 }
 
 // UnmarshalJSON reads the form that Jeton sends.

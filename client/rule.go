@@ -3,6 +3,7 @@ package client
 import (
 	"encoding/json"
 	"maps"
+	"time"
 )
 
 // A Rule of a [Service] admits a request if every list that is not nil has a value that matches. It
@@ -13,6 +14,10 @@ type Rule struct {
 	People   []string // roles that a role mapping gives; such a rule admits no account
 	Methods  []string // GET includes HEAD
 	Paths    []string // each covers what is below it; * stands for one segment
+
+	// Expires is the time from which the rule admits nothing. It is zero for a permanent rule. Jeton refuses to
+	// remove the expiry of an existing rule.
+	Expires time.Time
 
 	// Other has the conditions of a newer release. Putting the rule back without them would widen it.
 	Other Fields
@@ -31,6 +36,9 @@ func (r Rule) MarshalJSON() ([]byte, error) {
 			fields[key], _ = json.Marshal(*list) // strings cannot fail
 		}
 	}
+	if !r.Expires.IsZero() {
+		fields["expires"], _ = json.Marshal(r.Expires.UTC().Format(time.RFC3339Nano))
+	}
 	return fields.MarshalJSON()
 }
 
@@ -44,7 +52,10 @@ func (r *Rule) UnmarshalJSON(data []byte) error {
 		}
 		delete(r.Other, key)
 	}
-	if len(r.Other) == 0 {
+	if value, set := r.Other["expires"]; set && err == nil {
+		err = json.Unmarshal(value, &r.Expires)
+	}
+	if delete(r.Other, "expires"); len(r.Other) == 0 {
 		r.Other = nil
 	}
 	return err

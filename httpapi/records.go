@@ -7,6 +7,7 @@ import (
 	"net/http"
 
 	"jeton/internal/resource"
+	"jeton/internal/text/timevalue"
 	"jeton/security"
 )
 
@@ -150,6 +151,8 @@ func (p *parser) recordField(f resource.Field, body resource.Body) (err error) {
 		if err = p.field(f.Key, &text); text != nil {
 			resource.Set(body, f.Key, *text)
 		}
+	case resource.Expiry:
+		err = p.expiry(f.Key, body)
 	case resource.Bool:
 		var on bool
 		err = p.field(f.Key, &lenientBool{&on})
@@ -175,6 +178,22 @@ func (p *parser) recordField(f resource.Field, body resource.Body) (err error) {
 		resource.Set(body, f.Key, rules)
 	}
 	return err
+}
+
+// expiry reads the end of a rule. Unlike other fields, it refuses null, which would make the rule permanent.
+func (p *parser) expiry(key string, body resource.Body) error {
+	var value json.RawMessage
+	if err := p.Decode(&value); err != nil {
+		return p.Malformed(err)
+	}
+	var text string
+	_ = json.Unmarshal(value, &text) // any other type is refused as an empty string
+	t, err := timevalue.ParseInstant(text)
+	if err != nil {
+		return p.refuse("[%s] %s; leave the key out for a permanent rule", key, err)
+	}
+	resource.Set(body, key, timevalue.InstantText(t))
+	return nil
 }
 
 // claims reads the conditions of a trust. A number or a boolean stands for its text, as in a JWT.

@@ -111,6 +111,8 @@ func schemaOf(t resource.Type) object {
 		return object{"type": "boolean"}
 	case resource.Names, resource.Limit:
 		return object{"$ref": "Strings"}
+	case resource.Expiry:
+		return object{"type": "string", "format": "date-time"}
 	case resource.Claims:
 		return object{"type": "object", "additionalProperties": object{"type": "string"}}
 	case resource.KeySet, resource.Rules, resource.Object:

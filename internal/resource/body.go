@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Body has the JSON of a record's fields, by their keys. It is the form in which code that serves
@@ -109,6 +110,10 @@ func (f Field) canonical(value json.RawMessage) json.RawMessage {
 			}
 		}
 		value, _ = json.Marshal(rules)
+	case Expiry:
+		var t time.Time
+		_ = json.Unmarshal(value, &t)
+		value, _ = json.Marshal(t.UTC())
 	case Object:
 		value = json.RawMessage(Readable(value, ""))
 	case Word, Prose, Bool, Claims, KeySet, Certificates:

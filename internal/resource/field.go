@@ -61,6 +61,7 @@ const (
 	Certificates             // string: PEM
 	Rules                    // map[string]STRUCT: objects with the same Fields, by their names
 	Object                   // json.RawMessage: any object, which CheckForm judges
+	Expiry                   // time.Time: when one of the Rules ends; its JSON is a string that timevalue.ParseInstant reads
 )
 
 // Lookup returns the field with this key.
@@ -94,7 +95,11 @@ var zeros = map[Type]string{Word: `""`, Prose: `""`, Certificates: `""`, Bool: "
 func (f Field) Describe(name string, rule Body) string {
 	line := name + ":"
 	for _, part := range f.Fields {
-		if rule[part.Key] != nil {
+		switch {
+		case rule[part.Key] == nil:
+		case part.Type == Expiry:
+			line += " " + part.Key + "=" + Value[string](rule, part.Key)
+		default:
 			line += " " + part.Key + "=" + strings.Join(Value[[]string](rule, part.Key), ",")
 		}
 	}

@@ -41,19 +41,20 @@ var Services = &Kind{
 			Usage: "a `path` that needs no credential; repeat it for several",
 			Label: "Public paths", Hint: "They need no credential, such as /healthz"},
 		{Key: "allow", Type: Rules, Help: "The rules, by their names. A request passes if one of them admits it.",
-			Label: "Rules", Hint: "A request passes if one rule admits it. A rule needs accounts, such as apps/*, or roles. A rule for SSO users has only their roles, under People. Commas separate values. A path covers what is below it, and * stands for one segment.", Fields: []Field{
+			Label: "Rules", Hint: "A request passes if one rule admits it. A rule needs accounts, such as apps/*, or roles. A rule for SSO users has only their roles, under People. Commas separate values. A path covers what is below it, and * stands for one segment. Expires takes a duration, such as 4h, or a time, such as 2027-06-01T12:00:00Z.", Fields: []Field{
 				{Key: "accounts", Type: Limit, Help: "The caller must be one of these accounts. `*` matches any text."},
 				{Key: "roles", Type: Limit, Help: "The caller must have one of these roles."},
 				{Key: "people", Type: Limit, Level: 12, Help: "The caller must be a person to whom a role mapping gives one of these roles. Such a rule has neither `accounts` nor `roles`."},
 				{Key: "methods", Type: Limit, Help: "The request must have one of these methods. `GET` includes `HEAD`."},
 				{Key: "paths", Type: Limit, Help: "The request must be at or below one of these paths. `*` stands for one segment."},
+				{Key: "expires", Type: Expiry, Level: 17, Help: "From this time, the rule admits nothing. A later change can move the time, but not remove it."},
 			}},
 	},
 	Examples: [2]string{
 		`{"allow": {"web": {"accounts": ["shop/web"]}}}`,
 		`{"description": "Takes orders", "mode": "observe", "public": ["/healthz"],
 		  "challenge": "basic", "cors_preflight": true, "outage": "1h",
-		  "allow": {"oncall": {"people": ["shop-oncall"]},
+		  "allow": {"oncall": {"people": ["shop-oncall"], "expires": "2027-06-01T12:00:00Z"},
 		            "reports": {"accounts": ["billing/*"], "methods": ["GET"], "paths": ["/orders/*/invoice"]}}}`,
 	},
 }

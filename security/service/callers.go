@@ -2,6 +2,7 @@ package service
 
 import (
 	"strings"
+	"time"
 
 	"jeton/internal/reason"
 )
@@ -86,6 +87,8 @@ type Grant struct {
 	Rule    string   `json:"rule"`
 	Methods []string `json:"methods,omitempty"`
 	Paths   []string `json:"paths,omitempty"`
+	// Expires is zero for a permanent rule.
+	Expires time.Time `json:"expires,omitzero"`
 }
 
 // Summary has the Traffic of services, in the order of their names.
@@ -108,13 +111,14 @@ type Traffic struct {
 }
 
 // LacksRuleFor reports whether these are refused calls of an account that a new rule would admit. It
-// ignores rules with roles, because a service's owner may not know the roles of its callers.
+// ignores rules with roles, because a service's owner may not know the roles of its callers. An account whose
+// rule has expired lacks no rule, because its access was meant to end.
 func (p *Policy) LacksRuleFor(c Calls) bool {
 	isAccount := strings.Contains(c.Account, "/") // unlike an unknown caller, OtherCallers or a person
 	if !isAccount || c.Rule != "" || c.Token == BoundToken || !reason.RuleCanHelp(c.Reason) {
 		return false
 	}
 	r := Request{Method: c.Method, Target: c.Path}
-	_, admitted := p.Admits(Caller{Account: c.Account}, r)
+	_, admitted := p.At(beforeEveryExpiry).Admits(Caller{Account: c.Account}, r)
 	return !admitted && !p.IsPublic(r)
 }

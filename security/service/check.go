@@ -14,6 +14,7 @@ import (
 
 	"jeton/internal/headers"
 	"jeton/internal/text/spelling"
+	"jeton/internal/text/timevalue"
 	"jeton/security/account"
 	"jeton/security/token"
 )
@@ -93,7 +94,10 @@ func (s Service) checkCredential() (faults []string) {
 
 func (r Rule) check(name string) (faults []string) {
 	if !token.ValidName(name) {
-		return []string{"the name of a rule in [allow] must have 1 to 256 letters, digits, hyphens or underscores, and must not begin with an underscore"}
+		return []string{fmt.Sprintf("the rule [%.100s] needs a different name: 1 to 256 ASCII letters, digits, hyphens or underscores, and no underscore at the beginning", token.Redact(name))}
+	}
+	if _, err := timevalue.ParseInstant(timevalue.InstantText(r.Expires)); r.IsTemporary() && err != nil {
+		faults = append(faults, "the rule ["+name+"]: [expires] "+err.Error())
 	}
 	switch forAccounts := r.Accounts != nil || r.Roles != nil; {
 	case !forAccounts && r.People == nil:

@@ -3,6 +3,9 @@ package service
 import (
 	"fmt"
 	"strings"
+	"time"
+
+	"jeton/internal/text/timevalue"
 )
 
 // Question describes a request that somebody wants explained. Every field is optional.
@@ -52,23 +55,29 @@ func (p *Policy) Explain(c Caller, r Request, sees Sight) Explanation {
 	if c.Account == "" && !c.Person {
 		return e
 	}
-	if rule, admitted := p.Admits(c, r); admitted {
-		e.Outcome, e.Rule, e.Reasons = OutcomeAllowed, rule, []string{"The rule [" + rule + "] admits this request."}
-		return e
+	for _, rules := range []*Policy{p.At(time.Time{}), p} { // a check also tries the permanent rules first
+		if rule, admitted := rules.Admits(c, r); admitted {
+			e.Outcome, e.Rule, e.Reasons = OutcomeAllowed, rule, []string{"The rule [" + rule + "] admits this request" + until(p.Allow[rule]) + "."}
+			return e
+		}
 	}
-	target, method := r.path(), r.Method
-	if _, admitted := p.firstRule(c, r.Method, &target); admitted {
-		method = r.Override // so this is what no rule admits
-	}
+	target := r.path()
+	method := p.refusedMethod(c, r, &target)
 	for _, rule := range p.rules {
 		caller := c
 		if !sees.Roles {
 			caller.Roles = rule.Roles // the best case
 		}
 		reason := ""
-		switch rule.unmet(caller, method, &target) {
+		unmet := rule.unmet(caller, method, &target)
+		if !p.applies(&rule.Rule) && rule.unmetBy(caller) == "" {
+			unmet = "expires"
+		}
+		switch unmet {
+		case "expires":
+			reason = "expired at " + timevalue.InstantText(rule.Expires)
 		case "":
-			e.Outcome, reason = OutcomeUnknown, "admits this request if the credential has one of the roles "+list(rule.Roles)
+			e.Outcome, reason = OutcomeUnknown, "admits this request"+until(rule.Rule)+" if the credential has one of the roles "+list(rule.Roles)
 		case "roles":
 			if sees.Rules {
 				reason = "needs one of the roles " + list(rule.Roles) + ", and the credential has " + list(c.Roles)
@@ -98,6 +107,13 @@ func (p *Policy) Explain(c Caller, r Request, sees Sight) Explanation {
 		e.Reasons = append(e.Reasons, `The path matches no pattern, because a service could read it differently. It must begin with /, and have no dot segment, //, ; or \ in any encoding.`)
 	}
 	return e
+}
+
+func until(r Rule) string {
+	if !r.IsTemporary() {
+		return ""
+	}
+	return " until " + timevalue.InstantText(r.Expires)
 }
 
 func list(values []string) string { return "[" + strings.Join(values, ", ") + "]" }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"time"
 
 	"jeton/internal/text/wildcard"
 )
@@ -14,6 +15,9 @@ type Policy struct {
 	Service
 	public *patterns
 	rules  []namedRule // in the order of their names
+
+	hasTemporary bool
+	now          time.Time // see At
 }
 
 type namedRule struct {
@@ -22,11 +26,13 @@ type namedRule struct {
 	paths *patterns
 }
 
-// Compile returns the policy of a service that CheckForm accepts.
+// Compile returns the policy of a service that CheckForm accepts. That policy applies only the permanent rules, so
+// its decisions may be cached, and code that forgets to call At cannot extend anybody's access.
 func Compile(s Service) *Policy {
 	p := &Policy{Service: s, public: patternsOf(s.Public), rules: make([]namedRule, 0, len(s.Allow))}
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
 		p.rules = append(p.rules, namedRule{s.Allow[name], name, patternsOf(s.Allow[name].Paths)})
+		p.hasTemporary = p.hasTemporary || s.Allow[name].IsTemporary()
 	}
 	return p
 }
@@ -73,18 +79,26 @@ func (p *Policy) Admits(c Caller, r Request) (rule string, ok bool) {
 
 func (p *Policy) firstRule(c Caller, method string, target *lazyPath) (rule string, ok bool) {
 	for i := range p.rules {
-		if p.rules[i].unmet(c, method, target) == "" {
+		if p.rules[i].unmet(c, method, target) == "" && p.applies(&p.rules[i].Rule) {
 			return p.rules[i].name, true
 		}
 	}
 	return "", false
 }
 
+// refusedMethod returns the method of a refused request that no rule admits: its own method, or its override.
+func (p *Policy) refusedMethod(c Caller, r Request, target *lazyPath) string {
+	if _, admitted := p.firstRule(c, r.Method, target); admitted {
+		return r.Override
+	}
+	return r.Method
+}
+
 // Naming returns the rules that admit some requests of the caller, by their names.
 func (p *Policy) Naming(c Caller) map[string]Rule {
 	rules := map[string]Rule{}
 	for _, rule := range p.rules {
-		if rule.unmetBy(c) == "" {
+		if rule.unmetBy(c) == "" && p.applies(&rule.Rule) {
 			rules[rule.name] = rule.Rule
 		}
 	}
@@ -105,7 +119,7 @@ func (p *Policy) Rules() iter.Seq[Rule] {
 // Positions returns where Rules yields those that admit some requests of the caller.
 func (p *Policy) Positions(c Caller) (positions []int) {
 	for i := range p.rules {
-		if p.rules[i].unmetBy(c) == "" {
+		if p.rules[i].unmetBy(c) == "" && p.applies(&p.rules[i].Rule) {
 			positions = append(positions, i)
 		}
 	}
@@ -114,7 +128,7 @@ func (p *Policy) Positions(c Caller) (positions []int) {
 
 // RuleAt returns the name of the rule at a position, if that is among the caller's Positions.
 func (p *Policy) RuleAt(position int, c Caller) (name string, ok bool) {
-	if position < 0 || position >= len(p.rules) || p.rules[position].unmetBy(c) != "" {
+	if position < 0 || position >= len(p.rules) || p.rules[position].unmetBy(c) != "" || !p.applies(&p.rules[position].Rule) {
 		return "", false
 	}
 	return p.rules[position].name, true

@@ -2,6 +2,8 @@
 // that decide about its requests. It reads no state and no clock.
 package service
 
+import "time"
+
 // Service is what its owner and the administrators decide about a service.
 type Service struct {
 	Description string `json:"description,omitempty"`
@@ -47,4 +49,6 @@ type Rule struct {
 	People   []string `json:"people,omitzero"`  // roles that a role mapping gives
 	Methods  []string `json:"methods,omitzero"` // GET includes HEAD
 	Paths    []string `json:"paths,omitzero"`   // each covers what is below it; * is one segment
+	// Expires is the time from which the rule admits nothing. It is zero for a permanent rule.
+	Expires time.Time `json:"expires,omitzero"`
 }

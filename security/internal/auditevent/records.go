@@ -96,7 +96,7 @@ func auditedField(f resource.Field, body resource.Body) audit.Field {
 			lines = append(lines, f.Describe(name, rules[name]))
 		}
 		return is(f.Key, lines)
-	case resource.Word, resource.Prose:
+	case resource.Word, resource.Prose, resource.Expiry:
 	}
 	return is(f.Key, resource.Value[string](body, f.Key))
 }

@@ -39,9 +39,9 @@ func (r Report) Account(who service.Caller, enabled bool, policies Policies, bud
 		if !view.add(budget, len(record.Fields.JSON)/searchedPerByte) || !search(record) {
 			continue
 		}
-		rules := policies(record.Name).Naming(who)
+		rules := policies(record.Name).At(r.Now).Naming(who)
 		for _, name := range slices.Sorted(maps.Keys(rules)) {
-			grant := service.Grant{Service: record.Name, Rule: name, Methods: rules[name].Methods, Paths: rules[name].Paths}
+			grant := service.Grant{Service: record.Name, Rule: name, Methods: rules[name].Methods, Paths: rules[name].Paths, Expires: rules[name].Expires}
 			if view.add(budget, sizeOf(grant)) {
 				all.MayCall = append(all.MayCall, grant)
 			}

@@ -57,6 +57,7 @@ func listsOf(kind *resource.Kind, settings, updated resource.Body) Lists {
 		case f.Type == resource.Rules:
 			rules := resource.Value[map[string]resource.Body](settings, f.Key)
 			for name := range resource.Value[map[string]resource.Body](updated, f.Key) {
+				delete(rules[name], "expires") // it is no list, and the node warns about a later time
 				for key, values := range rules[name] {
 					lists.add(f.Key+"."+name+"."+key, values)
 				}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,6 +19,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
+	"jeton/internal/text/timevalue"
 	"jeton/security/service"
 )
 
@@ -72,6 +74,7 @@ func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
 
     jeton service update shop/orders --rule 'reports: accounts=billing/* methods=GET paths=/orders'
     jeton service update shop/orders --rule 'oncall: people=shop-oncall'
+    jeton service update shop/orders --rule 'incident-42: people=shop-oncall paths=/admin expires=4h'
     jeton service update shop/orders --remove-rule web
     jeton service update shop/orders --mode enforce --outage 1h`,
 		withoutFlag: "allow",
@@ -82,12 +85,15 @@ func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
 			return changeRules(current, added, removed)
 		},
 		rehearse: func(_, _ resource.Body) bool { return true },
-		after:    func(context.Context, *cli.Client, string, resource.Body, resource.Body) { added.noteBothNeeded(g.p) },
+		after: func(context.Context, *cli.Client, string, resource.Body, resource.Body) {
+			added.noteBothNeeded(g.p)
+			added.noteExpiries(g.p)
+		},
 	})
 	cli.KeepSpelling(cmd.Flags(), "url", "service-url")
 	g.flags.RegisterNodeURL(cmd.Flags())
 	cmd.Flags().BoolVar(&observe, "observe", false, "short for --mode observe; the service is then not protected")
-	cmd.Flags().Var(added, "rule", "add a rule, or replace the rule with the same name; the keys are accounts, roles, people, methods and paths; repeat it for each rule")
+	cmd.Flags().Var(added, "rule", "add a rule, or replace the rule with the same name; the keys are accounts, roles, people, methods, paths and expires; repeat it for each rule")
 	cmd.Flags().StringArrayVar(&removed, "remove-rule", nil, "remove the rule with this `name`; repeat it for each rule")
 	cmd.MarkFlagsMutuallyExclusive("observe", "mode")
 	run := cmd.RunE
@@ -170,16 +176,27 @@ func writeRules(w io.Writer, rules map[string]service.Rule) error {
 	if fmt.Fprintln(w); len(rules) == 0 {
 		return cli.Text("It has no rules.\n")(w)
 	}
-	t := cli.Table{Header: []string{"RULE", "ACCOUNTS", "ROLES", "METHODS", "PATHS", "PEOPLE" + cli.OptionalColumn}}
+	t := cli.Table{Header: []string{"RULE", "ACCOUNTS", "ROLES", "METHODS", "PATHS", "PEOPLE" + cli.OptionalColumn, "EXPIRES" + cli.OptionalColumn}}
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		r := rules[name]
-		row := []string{name, anyOr(r.Accounts), anyOr(r.Roles), anyOr(r.Methods), anyOr(r.Paths)}
+		row := []string{name, anyOr(r.Accounts), anyOr(r.Roles), anyOr(r.Methods), anyOr(r.Paths), ""}
 		if r.People != nil {
 			row = []string{name, "(none)", "(none)", anyOr(r.Methods), anyOr(r.Paths), cli.RoleList(r.People)}
 		}
-		t.Rows = append(t.Rows, row)
+		t.Rows = append(t.Rows, append(row, expiryOf(r)))
 	}
 	return t.Write(w)
+}
+
+// expiryOf shows when a rule ends, or returns "" for a permanent rule.
+func expiryOf(r service.Rule) string {
+	switch {
+	case !r.IsTemporary():
+		return ""
+	case r.HasExpired(time.Now()):
+		return timevalue.InstantText(r.Expires) + " (expired)"
+	}
+	return timevalue.InstantText(r.Expires)
 }
 
 // anyOr shows a condition of a rule.

@@ -6,14 +6,16 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/resource"
 	"jeton/internal/text/levenshtein"
 	"jeton/internal/text/spelling"
+	"jeton/internal/text/timevalue"
 )
 
-// rulesFlag is the value of --rule. Only the node checks the values of a rule.
+// rulesFlag is the value of --rule. Only the node checks the lists of a rule.
 type rulesFlag map[string]resource.Body
 
 func (rulesFlag) Type() string { return "'NAME: KEY=VALUE,VALUE ...'" }
@@ -34,14 +36,37 @@ func (rules rulesFlag) Set(text string) error {
 		key, values, _ := strings.Cut(condition, "=")
 		if fault := ruleKeyFault(key); fault != "" {
 			faults = append(faults, fault)
+		} else if key != "expires" {
+			resource.Set(rule, key, append(resource.Value[[]string](rule, key), strings.Split(values, ",")...))
+		} else if err := setExpiry(rule, values); err != nil {
+			faults = append(faults, "expires= "+err.Error())
 		}
-		resource.Set(rule, key, append(resource.Value[[]string](rule, key), strings.Split(values, ",")...))
 	}
 	if faults != nil {
 		return errors.New(cli.ListFaults(faults))
 	}
 	rules[name] = rule
 	return nil
+}
+
+func setExpiry(rule resource.Body, text string) error {
+	if rule["expires"] != nil {
+		return errors.New("is given twice; keep one of the values")
+	}
+	expires, err := timevalue.ParseDeadline(text, time.Now())
+	if err == nil {
+		resource.Set(rule, "expires", timevalue.InstantText(expires))
+	}
+	return err
+}
+
+// noteExpiries shows the time that each duration has become.
+func (rules rulesFlag) noteExpiries(p *cli.Program) {
+	for _, name := range slices.Sorted(maps.Keys(rules)) {
+		if expires := resource.Value[string](rules[name], "expires"); expires != "" {
+			p.Notef("note: the rule %s admits nothing from %s", name, expires)
+		}
+	}
 }
 
 // noteBothNeeded corrects the belief that a rule's accounts and roles are alternatives.
