@@ -99,9 +99,9 @@ func (c *calendar) explain(held *credential, r spec.Request) {
 	r.Override, r.Preflight = "", false
 	listed, _ := json.Marshal(only) // strings cannot fail
 	question := fmt.Sprintf(`{"account":%q,"roles":%s,"method":%q,"path":%q}`, who.As, listed, r.Method, r.Path)
-	want := c.state().Explain(who.As, only, r)
+	want := c.state().Explain(who.As, only, r, c.now())
 	if slices.Contains(people, who.As) {
-		question, want = fmt.Sprintf(`{"people":%s,"method":%q,"path":%q}`, listed, r.Method, r.Path), c.state().ExplainPerson(only, r)
+		question, want = fmt.Sprintf(`{"people":%s,"method":%q,"path":%q}`, listed, r.Method, r.Path), c.state().ExplainPerson(only, r, c.now())
 	}
 	got := c.request(administrator, http.MethodPost, "/_jeton/service/"+r.Service+"/_explain", question)
 	if decode[struct{ Outcome string }](got).Outcome != want {

@@ -108,6 +108,9 @@ func setRule(name string, rule spec.Rule) edit {
 			text += " " + []string{"accounts", "roles", "people", "methods", "paths"}[i] + "=" + strings.Join(values, ",")
 		}
 	}
+	if !rule.Expires.IsZero() {
+		text += " expires=" + rule.Expires.Format(time.RFC3339)
+	}
 	return set("rule", text, func(s *spec.Service) {
 		rules := map[string]spec.Rule{}
 		maps.Copy(rules, s.Rules)
@@ -145,6 +148,9 @@ func (r *run) drawRule() (rule spec.Rule) {
 	}
 	if r.oneIn(3) {
 		rule.Paths = []string{pick(r, "/orders", "/orders/*/invoice", "/orders/*")}
+	}
+	if lifetime := pick(r, r.scale.expires...); lifetime > 0 && r.oneIn(2) {
+		rule.Expires = r.now().Add(lifetime).Truncate(time.Second)
 	}
 	return rule
 }
@@ -234,11 +240,12 @@ type (
 		Allow       map[string]appliedRule `json:"allow"`
 	}
 	appliedRule struct {
-		Accounts []string `json:"accounts,omitempty"`
-		Roles    []string `json:"roles,omitempty"`
-		People   []string `json:"people,omitempty"`
-		Methods  []string `json:"methods,omitempty"`
-		Paths    []string `json:"paths,omitempty"`
+		Accounts []string  `json:"accounts,omitempty"`
+		Roles    []string  `json:"roles,omitempty"`
+		People   []string  `json:"people,omitempty"`
+		Methods  []string  `json:"methods,omitempty"`
+		Paths    []string  `json:"paths,omitempty"`
+		Expires  time.Time `json:"expires,omitzero"`
 	}
 )
 

@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 )
 
 // ListedAudience is the one entry of the setting oauth.audiences.
@@ -107,7 +108,7 @@ func (s *State) Check(c Credential, r Request, at Moment) Answer {
 		caller := callers[0]
 		confinedElsewhere := caller.Service != "" && caller.Service != r.Service
 		boundElsewhere := caller.Audience != "" && caller.Audience != normalAudience(service.URL)
-		if !confinedElsewhere && !boundElsewhere && s.admits(service, caller, r) {
+		if !confinedElsewhere && !boundElsewhere && s.admits(service, caller, r, at.Now) {
 			return s.answer(caller)
 		}
 	}
@@ -115,7 +116,8 @@ func (s *State) Check(c Credential, r Request, at Moment) Answer {
 }
 
 // bearerAt counts the callers that a rule names: by their account or, if it has no accounts, by a role.
-// A deleted role counts too. A person counts only with a confined token, and never with a session.
+// A deleted role and an expired rule count too.
+// A person counts only with a confined token, and never with a session.
 func (s *State) bearerAt(service Service, c Credential, at Moment) []Caller {
 	return s.bearer(c, at, func(c Caller) bool {
 		return c.IsAccount && service.couldAdmit(c.Name, c.Roles) || c.IsPerson && c.Service != ""
@@ -132,7 +134,7 @@ func (s *State) Continues(c Credential, r Request, opened Answer, at Moment) boo
 	}
 	at.Open = true
 	return slices.ContainsFunc(c.callers(s, at), func(c Caller) bool {
-		admitted := (c.Audience == "" || c.Audience == normalAudience(service.URL)) && s.admits(service, c, r)
+		admitted := (c.Audience == "" || c.Audience == normalAudience(service.URL)) && s.admits(service, c, r, at.Now)
 		return c.Name == opened.As && (anybody || admitted) && within(strings.FieldsFunc(opened.Roles, isComma), s.existing(c.Roles))
 	})
 }
@@ -151,23 +153,23 @@ func (s *State) Pinned(c Credential, r Request, at Moment) Credential {
 func isComma(r rune) bool { return r == ',' }
 
 // Explain says what `jeton service explain` does about a credential of an account with these roles.
-func (s *State) Explain(account string, only Narrowing, r Request) (outcome string) {
+func (s *State) Explain(account string, only Narrowing, r Request, now time.Time) (outcome string) {
 	service := s.Services[r.Service]
 	switch callers := s.account(account, only, Caller{}); {
 	case service.isPublic(r):
 		return "public"
-	case callers != nil && s.admits(service, callers[0], r):
+	case callers != nil && s.admits(service, callers[0], r, now):
 		return "allowed"
 	}
 	return "refused"
 }
 
 // ExplainPerson is Explain for a person with these roles.
-func (s *State) ExplainPerson(roles []string, r Request) (outcome string) {
+func (s *State) ExplainPerson(roles []string, r Request, now time.Time) (outcome string) {
 	switch service := s.Services[r.Service]; {
 	case service.isPublic(r):
 		return "public"
-	case s.admits(service, Caller{IsPerson: true, Roles: roles}, r):
+	case s.admits(service, Caller{IsPerson: true, Roles: roles}, r, now):
 		return "allowed"
 	}
 	return "refused"
@@ -183,11 +185,11 @@ func (service Service) isPublic(r Request) bool {
 }
 
 // admits applies the rules. With an override, they must admit both methods.
-func (s *State) admits(service Service, c Caller, r Request) bool {
+func (s *State) admits(service Service, c Caller, r Request, now time.Time) bool {
 	admitsMethod := func(method string) bool {
 		for _, rule := range service.Rules {
 			methodMatches := len(rule.Methods) == 0 || slices.Contains(rule.Methods, method) || method == "HEAD" && slices.Contains(rule.Methods, "GET")
-			if s.names(rule, c) && methodMatches && (len(rule.Paths) == 0 || covers(rule.Paths, r.Path)) {
+			if s.names(rule, c, now) && methodMatches && (len(rule.Paths) == 0 || covers(rule.Paths, r.Path)) {
 				return true
 			}
 		}
@@ -197,16 +199,19 @@ func (s *State) admits(service Service, c Caller, r Request) bool {
 }
 
 // mayAdmit reports whether a rule admits some request of the caller.
-func (s *State) mayAdmit(service Service, c Caller) bool {
+func (s *State) mayAdmit(service Service, c Caller, now time.Time) bool {
 	for _, rule := range service.Rules {
-		if s.names(rule, c) {
+		if s.names(rule, c, now) {
 			return true
 		}
 	}
 	return false
 }
 
-func (s *State) names(rule Rule, c Caller) bool {
+func (s *State) names(rule Rule, c Caller, now time.Time) bool {
+	if !rule.Expires.IsZero() && !now.Before(rule.Expires) {
+		return false
+	}
 	if len(rule.People) > 0 {
 		return c.IsPerson && len(Narrowing(rule.People).Of(s.existing(c.Roles))) > 0
 	}

@@ -83,6 +83,11 @@ func (s *State) PutService(name string, service Service, now time.Time) bool {
 	if service.AutoTLS && !strings.HasPrefix(service.URL, "https://") {
 		return false
 	}
+	for ruleName, rule := range service.Rules {
+		if rule.Expires.IsZero() && !s.Services[name].Rules[ruleName].Expires.IsZero() {
+			return false // no rewrite makes access permanent
+		}
+	}
 	service.Created = cmp.Or(s.Services[name].Created, now)
 	s.Services[name] = service
 	return true

@@ -2,6 +2,7 @@ package spec
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -272,8 +273,20 @@ func (h *History) outlasts(c Call) bool {
 			return false
 		}
 	}
+	if !slices.Equal(c.answersIn(first), c.answersIn(first.withPermanentRules(c.Request.Service))) {
+		return false // only nodes apply a rule that expires
+	}
 	usable := service.Outage*98/100 - lease
 	return c.Alone.Sub(c.Known) < usable && c.Answered.Sub(c.Alone) < usable && !service.mayNeedNode(c.Request)
+}
+
+// withPermanentRules returns the state without the service's rules that expire.
+func (s *State) withPermanentRules(name string) *State {
+	part, service := s.Clone(), s.Services[name]
+	service.Rules = maps.Clone(service.Rules)
+	maps.DeleteFunc(service.Rules, func(_ string, rule Rule) bool { return !rule.Expires.IsZero() })
+	part.Services[name] = service
+	return part
 }
 
 // concerning returns the part of the state whose change can make a guard forget a caller of that account.

@@ -73,7 +73,10 @@ type Service struct {
 
 // A Rule admits a request if each of its lists is empty or matches. One with People is for the people who have
 // one of these roles, and any other is for accounts.
-type Rule struct{ Accounts, Roles, People, Methods, Paths []string }
+type Rule struct {
+	Accounts, Roles, People, Methods, Paths []string
+	Expires                                 time.Time // from then on it admits nothing; zero is never
+}
 
 // Token is a service token or an imported key.
 type Token struct {

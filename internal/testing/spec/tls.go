@@ -60,7 +60,7 @@ func (s *State) Certify(c Credential, name string, now time.Time) (Certificate, 
 // RootAtLogin returns the root that a login for a service returns. The service must have `tls: auto`, and admit the caller.
 func (s *State) RootAtLogin(c Credential, only Narrowing, name string, now time.Time) Root {
 	for _, caller := range (narrowed{c, only}).callers(s, At(now)) {
-		if s.Services[name].AutoTLS && s.letsIn(name, caller) {
+		if s.Services[name].AutoTLS && s.letsIn(name, caller, now) {
 			return s.PeerOf(name).Root
 		}
 	}
@@ -70,15 +70,15 @@ func (s *State) RootAtLogin(c Credential, only Narrowing, name string, now time.
 // ReadRoot returns the root to the service's own account and to the accounts that it admits, also without `tls: auto`.
 func (s *State) ReadRoot(c Credential, name string, now time.Time) Root {
 	callers := s.bearer(c, At(now), passesAPI)
-	if len(callers) > 0 && callers[0].IsAccount && (callers[0].Name == name || s.letsIn(name, callers[0])) {
+	if len(callers) > 0 && callers[0].IsAccount && (callers[0].Name == name || s.letsIn(name, callers[0], now)) {
 		return s.PeerOf(name).Root
 	}
 	return Root{}
 }
 
 // letsIn reports whether a service admits a caller. An observed service admits everybody.
-func (s *State) letsIn(name string, c Caller) bool {
-	return s.Services[name].Observed || s.mayAdmit(s.Services[name], c)
+func (s *State) letsIn(name string, c Caller, now time.Time) bool {
+	return s.Services[name].Observed || s.mayAdmit(s.Services[name], c, now)
 }
 
 // Verifies says whether a caller accepts the certificate. It needs no State, because nothing revokes a certificate.

@@ -176,7 +176,7 @@ func (s *State) LogIn(l Login, id ID, now time.Time) (AccessToken, bool) {
 // usualEnd returns when an access token expires unless its service token does so earlier.
 func (s *State) usualEnd(l Login, c Caller, now time.Time) time.Time {
 	usual, service := now.Add(l.Lifetime), s.Services[l.Service]
-	if c.Roles = l.Only.Of(c.Roles); !l.Outlast || service.Observed || !s.mayAdmit(service, c) {
+	if c.Roles = l.Only.Of(c.Roles); !l.Outlast || service.Observed || !s.mayAdmit(service, c, now) {
 		return usual
 	}
 	long := now.Add(2 * service.Outage)
