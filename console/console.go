@@ -217,15 +217,16 @@ type request struct {
 	w       http.ResponseWriter
 	who     security.Identity
 	session token.Secret
-	roles   []string // that the caller can choose from, sorted; see loadRoles
-	pending string   // the warning about its revocations, if any
+	now     time.Time // when the request began
+	roles   []string  // that the caller can choose from, sorted; see loadRoles
+	pending string    // the warning about its revocations, if any
 
 	namesakes namesakes
 }
 
 // serve answers a request: it authenticates the session before it reads the form.
 func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
-	r := &request{Request: hr, w: w}
+	r := &request{Request: hr, w: w, now: c.Now()}
 	if err := c.authenticate(r); err != nil {
 		c.askToSignIn(w, r, err)
 		return

@@ -60,7 +60,7 @@ func (f field) Control() string {
 // show puts the field's stored value into the values of a form.
 func (f field) show(stored resource.Body, values url.Values) {
 	switch f.Type {
-	case resource.Word, resource.Prose:
+	case resource.Word, resource.Prose, resource.Expiry:
 		values[f.Name()] = lineOf(resource.Value[string](stored, f.Key))
 	case resource.Certificates:
 		values.Set(f.Name(), resource.Value[string](stored, f.Key))
@@ -95,7 +95,7 @@ func (f field) read(r *request, body resource.Body) error {
 		}
 	}
 	switch f.Type {
-	case resource.Word, resource.Prose, resource.Certificates:
+	case resource.Word, resource.Prose, resource.Certificates, resource.Expiry:
 		stored := resource.Value[string](body, f.Key)
 		if text := r.edited(name, stored); text != stored && r.PostForm.Has(name) {
 			resource.Set(body, f.Key, text)

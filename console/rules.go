@@ -8,10 +8,11 @@ import (
 	"strings"
 
 	"jeton/internal/resource"
+	"jeton/internal/text/timevalue"
 )
 
-// A field of the type Rules has a row in its form for each rule: the name, and a list of names for
-// each of the rule's fields. An empty list leaves its key out.
+// A field of the type Rules has a row in its form for each rule: the name, and a list of names or a time
+// for each of the rule's fields. An empty value leaves its key out.
 
 // Parts returns the fields of a rule, with their keys in a form.
 func (f field) Parts() (parts []field) {
@@ -25,6 +26,9 @@ func (f field) Parts() (parts []field) {
 
 // Absent says what it means that a part of a rule is empty.
 func (f field) Absent() string {
+	if f.Type == resource.Expiry {
+		return "never"
+	}
 	if strings.HasSuffix(f.Key, "_people") {
 		return "none"
 	}
@@ -39,7 +43,11 @@ func (f field) showRules(stored resource.Body, values url.Values) {
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		values.Add(f.Name(), name)
 		for i, part := range f.Parts() {
-			values.Add(part.Name(), formatNames(resource.Value[[]string](rules[name], f.Fields[i].Key)))
+			if part.Type == resource.Expiry {
+				values.Add(part.Name(), resource.Value[string](rules[name], f.Fields[i].Key))
+			} else {
+				values.Add(part.Name(), formatNames(resource.Value[[]string](rules[name], f.Fields[i].Key)))
+			}
 		}
 	}
 }
@@ -75,6 +83,14 @@ func (f field) ruleAt(r *request, row int) (resource.Body, error) {
 		text := valueAt(r.PostForm, part.Name(), row)
 		if hasToken(text) {
 			return nil, tokenIn(f.Fields[i].Key)
+		}
+		if text = strings.TrimSpace(text); part.Type == resource.Expiry && text != "" {
+			expires, err := timevalue.ParseDeadline(text, r.now)
+			if err != nil {
+				return nil, invalid("the expiry of a rule " + err.Error() + ". Nothing was changed")
+			}
+			resource.Set(rule, f.Fields[i].Key, timevalue.InstantText(expires))
+			continue
 		}
 		names, err := parseNames(text)
 		if err != nil {

@@ -92,6 +92,8 @@ func (c *PutRecord) apply(next *State) Code {
 		return PreconditionFailed
 	case there && known.ETag() == record.ETag():
 		return Unchanged
+	case next.RuleMadePermanent(&record) != "":
+		return Changed
 	case there:
 		record.Created, record.Creator, record.Writers = known.Created, known.Creator, known.Writers
 	}

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"jeton/fsm"
 	"jeton/security/service"
@@ -84,11 +86,7 @@ func BenchmarkServiceCheck(b *testing.B) {
 		requirements := map[string][]string{}
 		for i := range count {
 			name := fmt.Sprintf("shop/api-%d", i*7919%count)
-			entry, err := fsm.Encode(fsm.Proposal{ID: name, Seen: w.log.state.Index(), Command: &fsm.PutRecord{
-				Record: fsm.Record{Kind: "service", Name: name, Fields: fsm.Fields{Level: fsm.GenericLevel, JSON: fields}},
-			}})
-			must(err)
-			must(w.log.state.Apply(w.log.state.Index()+1, entry))
+			w.storeService(name, fields)
 			requirements["service"] = append(requirements["service"], "service="+name)
 			requirements["account"] = append(requirements["account"], "account=apps/worker")
 		}
@@ -113,4 +111,48 @@ func BenchmarkServiceCheck(b *testing.B) {
 			})
 		}
 	}
+}
+
+// BenchmarkTemporaryRule measures a check by the last of 20 rules. Each case gives different rules an expiry.
+func BenchmarkTemporaryRule(b *testing.B) {
+	const own = 19
+	for _, c := range []struct {
+		name      string
+		temporary []int
+	}{{"none", nil}, {"of-other-callers", []int{0, 5, 10}}, {"of-this-caller", []int{own}}} {
+		rules := map[string]service.Rule{}
+		for i := range own + 1 {
+			rule := service.Rule{Accounts: []string{fmt.Sprintf("team-%d/*", i)}, Methods: []string{"GET"}, Paths: []string{"/orders"}}
+			if i == own {
+				rule.Accounts = []string{"apps/worker"}
+			}
+			if slices.Contains(c.temporary, i) {
+				rule.Expires = time.Now().AddDate(1, 0, 0)
+			}
+			rules[fmt.Sprintf("rule-%02d", i)] = rule
+		}
+		fields, err := json.Marshal(service.Service{Mode: service.Enforce, Allow: rules})
+		must(err)
+		w := newWorld()
+		w.storeService("shop/api", fields)
+		h, request := handlerOf(w), httptest.NewRequest(http.MethodGet, "/_jeton/check/shop/api/orders/7", nil)
+		request.Header.Set("Authorization", known("Bearer $worker"))
+		b.Run(c.name, func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				client := &discard{header: http.Header{}}
+				if h.ServeHTTP(client, request); client.header["Remote-User"] == nil {
+					b.Fatal("refused")
+				}
+			}
+		})
+	}
+}
+
+func (w *world) storeService(name string, fields []byte) {
+	entry, err := fsm.Encode(fsm.Proposal{ID: name, Seen: w.log.state.Index(), Command: &fsm.PutRecord{
+		Record: fsm.Record{Kind: "service", Name: name, Fields: fsm.Fields{Level: fsm.GenericLevel, JSON: fields}},
+	}})
+	must(err)
+	must(w.log.state.Apply(w.log.state.Index()+1, entry))
 }

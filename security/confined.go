@@ -67,7 +67,7 @@ func (o *oauthServer) withDestination(ctx context.Context, t IssuedToken, owner 
 // admitting returns the service to which a token is confined, or nil unless that admits its owner.
 func (d *directory) admitting(state *fsm.State, owner Identity) *policy {
 	p := d.policies.named(state, owner.Service)
-	if !p.mayAdmit(owner) {
+	if !p.mayAdmit(owner, d.now()) {
 		return nil
 	}
 	return p

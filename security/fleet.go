@@ -115,7 +115,7 @@ func (s *Service) askAboutFleet(ctx context.Context, r jetonfleet.Request) (resp
 // serviceURLFor implements fleet.Config.ServiceURL. It reveals no more than a login of the account does.
 func (s *Service) serviceURLFor(state *fsm.State, service, principal string) string {
 	who, enabled := s.directory.serviceAccount(state, principal, builtInAccount(principal), TokenRef{})
-	if p := s.directory.policies.named(state, service); enabled && p.mayAdmit(who) {
+	if p := s.directory.policies.named(state, service); enabled && p.mayAdmit(who, s.now()) {
 		return p.URL
 	}
 	return ""

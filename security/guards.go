@@ -186,6 +186,9 @@ func (s *Service) yesFor(session string, v *serviceVerdict, caller Identity) *le
 		return new(lending.Yes)
 	}
 	admitted := admissionOf(v.state, caller)
+	if !v.admittedAt.IsZero() { // without a loan, the guard asks again for as long as the request is open
+		return &lending.Yes{Basis: admitted.encode()}
+	}
 	yes := s.lend(session, v.state, v.policy, admitted.essence(), caller)
 	yes.Basis = admitted.encode()
 	return &yes
@@ -210,6 +213,7 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 	working, cancel := context.WithTimeout(ctx, recheckTimeout)
 	defer cancel()
 	callers, passes := make([]*admission, len(r.Requests)), make([]bool, len(r.Requests))
+	temporary := make([]bool, len(r.Requests))
 	for i, open := range r.Requests {
 		if open.Basis != "" {
 			callers[i] = new(parseAdmission(open.Basis))
@@ -227,7 +231,7 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 				passes[i] = s.mayCarry(state, name, callers[i])
 				continue
 			}
-			passes[i] = s.mayContinue(state, requestOfOpen(name, open), callers[i])
+			passes[i], temporary[i] = s.mayContinue(state, requestOfOpen(name, open), callers[i])
 		}
 		judgedIn = state
 		return !slices.Contains(passes, false), nil
@@ -243,7 +247,14 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 	lenient := r.Floor != nil && replica.HasOutage(deciding)
 	confirmed := sync.OnceValue(func() *fsm.State { return s.confirmedState(ctx) })
 	unconfirmed := func(i int) bool {
-		return lenient && callers[i].isOfPerson(judgedIn) && (confirmed() == nil || !s.mayContinue(confirmed(), requestOfOpen(name, r.Requests[i]), callers[i]))
+		if !lenient || !callers[i].isOfPerson(judgedIn) {
+			return false
+		}
+		if confirmed() == nil {
+			return true
+		}
+		continues, _ := s.mayContinue(confirmed(), requestOfOpen(name, r.Requests[i]), callers[i])
+		return !continues
 	}
 	result := lending.Rechecked{Requests: make([]*lending.Yes, len(r.Requests))}
 	positions := 0
@@ -253,6 +264,9 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 			result.Undecided = append(result.Undecided, i)
 		case passes[i] && caller == nil:
 			result.Requests[i] = new(lending.Yes)
+		case passes[i] && temporary[i]:
+			s.noteRecheck(judgedIn, name, caller.Access)
+			result.Requests[i] = new(lending.Yes) // a loan would outlive the rule
 		case passes[i]:
 			s.noteRecheck(judgedIn, name, caller.Access)
 			if working.Err() != nil || positions > maxPositions {
@@ -276,17 +290,18 @@ func requestOfOpen(name string, open lending.OpenRequest) ServiceRequest {
 }
 
 // mayContinue judges an open request. Its service has acted on the caller's name and roles, so the request
-// ends when the caller loses one of them, even if the service is only observed.
-func (s *Service) mayContinue(state *fsm.State, r ServiceRequest, admitted *admission) bool {
+// ends when the caller loses one of them, even if the service is only observed. temporary is set if the request
+// depends on a rule that expires.
+func (s *Service) mayContinue(state *fsm.State, r ServiceRequest, admitted *admission) (passes, temporary bool) {
 	v := s.verdictIn(state, r)
 	open := v.public || v.observed()
 	if admitted == nil {
-		return open
+		return open, false
 	}
 	who, err := s.directory.identify(&admitted.basis, state)
 	if err != nil {
-		return false
+		return false, false
 	}
-	v.judgeCaller(who, r)
-	return (open || v.refusal == nil) && len(intersection(admitted.Roles, v.caller.Roles)) == len(admitted.Roles)
+	v.judgeCaller(who, r, s.now)
+	return (open || v.refusal == nil) && len(intersection(admitted.Roles, v.caller.Roles)) == len(admitted.Roles), !open && !v.admittedAt.IsZero()
 }

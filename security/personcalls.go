@@ -68,13 +68,13 @@ func (s *Service) confirmedState(ctx context.Context) (confirmed *fsm.State) {
 	return confirmed
 }
 
-// guardLevel returns the feature level that a guard must know to hold a lease. Rules for people do not raise it,
-// because only nodes apply them. Neither does tls, which only instructs callers.
+// guardLevel returns the feature level that a guard must know to hold a lease. Rules for people and temporary
+// rules do not raise it, because only nodes apply them. Neither does tls, which only instructs callers.
 func (p *policy) guardLevel() int {
 	known := p.Service
 	known.Allow, known.TLS = map[string]service.Rule{}, ""
 	for name, rule := range p.Allow {
-		if rule.People == nil {
+		if rule.People == nil && !rule.IsTemporary() {
 			known.Allow[name] = rule
 		}
 	}

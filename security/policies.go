@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
@@ -54,8 +55,8 @@ func (p *policy) requirement() GatewayRequirement {
 func (p *policy) observes() bool { return p != nil && p.Mode == service.Observe }
 
 // mayAdmit reports whether some request of the caller can pass. p may be nil.
-func (p *policy) mayAdmit(who Identity) bool {
-	return p != nil && (p.observes() || len(p.Positions(who.asCaller())) > 0)
+func (p *policy) mayAdmit(who Identity, now time.Time) bool {
+	return p != nil && (p.observes() || len(p.At(now).Positions(who.asCaller())) > 0)
 }
 
 // host returns the host of the service's url, as a certificate names it.

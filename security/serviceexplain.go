@@ -40,7 +40,7 @@ func (s *Service) ExplainService(ctx context.Context, who Identity, name string,
 	sees := service.Sight{Rules: who.MayOn(readService, name), Roles: q.Account != "" && who.MayOn(readAccount, q.Account)}
 	rules := service.Compile(service.Service{}) // a service that does not exist admits nobody
 	if p := s.directory.policies.named(state, name); p != nil {
-		rules = p.Policy
+		rules = p.At(s.now())
 	} else if sees.Rules {
 		return service.Explanation{}, &NotFoundError{resource.Services.Name, name}
 	}

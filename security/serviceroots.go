@@ -35,7 +35,7 @@ func (s *Service) ServiceRoot(ctx context.Context, who Identity, name string) (s
 func (s *Service) authorizeRoot(ctx context.Context, who Identity, name string) error {
 	usesService := func(state *fsm.State) (bool, error) {
 		now, err := who.in(state)
-		return err == nil && (now.Username == name || s.directory.policies.named(state, name).mayAdmit(now)), nil
+		return err == nil && (now.Username == name || s.directory.policies.named(state, name).mayAdmit(now, s.now())), nil
 	}
 	if who.ServiceAccount && s.replica.Decide(ctx, usesService) == nil {
 		return s.Authorize(ctx, who, account.ActionAuthenticate)

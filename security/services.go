@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"time"
 
 	"jeton/fsm"
 	"jeton/internal/lending"
 	"jeton/internal/reason"
 	"jeton/internal/text/safetext"
+	"jeton/internal/text/timevalue"
 	"jeton/security/audit"
 	"jeton/security/service"
 	"jeton/security/token"
@@ -63,6 +65,8 @@ type serviceVerdict struct {
 	caller Identity // zero if the credential is refused, or the path is public
 	public bool
 	rule   string // that admits the caller
+	// admittedAt is zero unless the request needs a temporary rule. A guard gets no loan for such a request.
+	admittedAt time.Time
 	// refusal is an *AuthenticationError or a *PermissionError; nil if the request is public or admitted.
 	refusal error
 }
@@ -188,7 +192,7 @@ func (s *Service) judgeRequest(ctx context.Context, r ServiceRequest, who Identi
 		if v.refusal = refused; v.public {
 			v.refusal = nil
 		} else if refused == nil {
-			v.judgeCaller(who, r)
+			v.judgeCaller(who, r, s.now)
 		}
 		// Every change of a service is a revocation, so a state under a lease has all acknowledged ones.
 		// Only a caller's roles could be newer, and a refused credential has none.
@@ -200,7 +204,7 @@ func (s *Service) judgeRequest(ctx context.Context, r ServiceRequest, who Identi
 	return err
 }
 
-func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest) {
+func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest, clock func() time.Time) {
 	now, err := who.in(v.state)
 	if err != nil {
 		v.caller, v.refusal = Identity{}, noLongerValid(who)
@@ -220,7 +224,17 @@ func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest) {
 		if v.rule, admitted = v.policy.Admits(now.asCaller(), r.Request); admitted {
 			return
 		}
-		unmet = "a rule of the service " + r.Service
+		if unmet = "a rule of the service " + r.Service; !v.policy.HasTemporaryRules() {
+			break
+		}
+		at := clock()
+		if v.rule, admitted = v.policy.At(at).Admits(now.asCaller(), r.Request); admitted {
+			v.admittedAt = at
+			return
+		}
+		if name, found := v.policy.At(at).ExpiredRule(now.asCaller(), r.Request); found {
+			unmet, why = "the rule "+name+", which expired at "+timevalue.InstantText(v.policy.Allow[name].Expires), reason.RuleExpired
+		}
 	}
 	v.refusal = &PermissionError{Action: actionGateway, Caller: now, MissingRoles: now.missing, Unmet: unmet, reason: why}
 }
@@ -247,7 +261,7 @@ func (v *serviceVerdict) holdsForAnyPath(r service.Request) bool {
 	case v.refusal != nil, r.Override == "" && v.policy.Allow[v.rule].Paths == nil:
 		return true
 	}
-	_, admitted := v.policy.Admits(v.caller.asCaller(), r)
+	_, admitted := v.policy.At(v.admittedAt).Admits(v.caller.asCaller(), r)
 	return admitted
 }
 

@@ -80,10 +80,15 @@ func (g genericStore) put(ctx context.Context, c *change) (fsm.Conditional, erro
 			}
 		}
 	}
+	fields, level := g.kind.Since(0, c.settings)
+	record := fsm.Record{Kind: g.kind.Name, Name: c.name.String(), Fields: stored.Encoded(fields, level), Created: c.s.now().UnixMilli(), Creator: c.who.Creator()}
 	if settings, isService := c.settings.(*service.Service); isService {
 		state, err := c.target.fresh(ctx)
 		if err != nil {
 			return nil, err
+		}
+		if rule := state.RuleMadePermanent(&record); rule != "" {
+			return nil, &ValidationError{[]string{"the rule [" + rule + "] " + keepExpiry}}
 		}
 		known, _ := stored.Find(state, c.kind, c.name)
 		before, _ := known.Settings.(*service.Service)
@@ -92,8 +97,6 @@ func (g genericStore) put(ctx context.Context, c *change) (fsm.Conditional, erro
 			c.warnings = append(c.warnings, "[outage] has no effect while the cluster setting auth.consistency is quorum")
 		}
 	}
-	fields, level := g.kind.Since(0, c.settings)
-	record := fsm.Record{Kind: g.kind.Name, Name: c.name.String(), Fields: stored.Encoded(fields, level), Created: c.s.now().UnixMilli(), Creator: c.who.Creator()}
 	if f, has := g.uniqueField(); has {
 		record.Unique = f.Unique(resource.Value[string](fields, f.Key))
 	}
@@ -138,7 +141,12 @@ func (g genericStore) checkName(name resource.Name) (faults []string) {
 	return faults
 }
 
+const keepExpiry = "has an expiry, which cannot be removed: state [expires] again; for permanent access, delete the rule and add a rule with a different name"
+
 func (g genericStore) refusal(_ *change, code fsm.Code) error {
+	if code == fsm.Changed {
+		return &ValidationError{[]string{"after a concurrent change, a rule " + keepExpiry}}
+	}
 	if f, has := g.uniqueField(); has && code == fsm.Exists { // a service's url is the only unique field
 		return errcode.DuplicateURL.Wrap(&ArgumentError{fmt.Sprintf("another %s has the same [%s]: change or delete that one first", g.kind.Noun(), f.Key)})
 	}

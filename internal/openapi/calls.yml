@@ -53,7 +53,7 @@ components:
           items:
             type: object
             required: [service, rule]
-            properties: {service: {type: string}, rule: {type: string}, methods: {$ref: Strings}, paths: {$ref: Strings}}
+            properties: {service: {type: string}, rule: {type: string}, methods: {$ref: Strings}, paths: {$ref: Strings}, expires: {type: string, format: date-time}}
         calls: {type: array, items: {$ref: Calls}}
         truncated: {type: array, items: {type: string}, description: The namespaces that have more rules or calls than these lists show.}
     CallSummary:

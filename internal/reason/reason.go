@@ -21,6 +21,7 @@ const (
 // The reasons for which a caller is refused, whose credential may be valid.
 const (
 	NoRule           = "no_rule"
+	RuleExpired      = "rule_expired"
 	WrongAudience    = "wrong_audience"
 	NotAnAccount     = "not_an_account"
 	UnmetRequirement = "unmet_requirement"
@@ -46,6 +47,7 @@ var phrases = map[string]string{
 	NoRole:              "no role mapping gives the person a role",
 
 	NoRule:           "no rule of the service admits the request",
+	RuleExpired:      "the rule for the request has expired",
 	WrongAudience:    "the token is bound to a different service",
 	NotAnAccount:     "only service accounts may pass",
 	UnmetRequirement: "the caller does not meet the gateway's requirement",
@@ -66,5 +68,6 @@ func Phrase(reason string) string {
 }
 
 // RuleCanHelp reports whether a new rule could admit the calls that were refused for this reason. That
-// includes the calls that an earlier release has counted without one.
+// includes the calls that an earlier release has counted without one. It excludes RuleExpired, because that
+// access was meant to end.
 func RuleCanHelp(reason string) bool { return reason == NoRule || reason == "" }

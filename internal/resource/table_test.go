@@ -17,7 +17,7 @@ var goTypes = map[resource.Type][]string{
 	resource.Word: {"string"}, resource.Prose: {"string", "*string"}, resource.Certificates: {"string"},
 	resource.Bool: {"bool"}, resource.Names: {"[]string"}, resource.Limit: {"[]string"},
 	resource.Claims: {"map[string]string"}, resource.KeySet: {"json.RawMessage"}, resource.Rules: {"map[string]service.Rule"},
-	resource.Object: {"json.RawMessage"},
+	resource.Object: {"json.RawMessage"}, resource.Expiry: {"time.Time"},
 }
 
 // A field that only the struct has would be stored by nobody, and one that only the row has would be

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/internal/text/timevalue"
 	"jeton/security/service"
 )
 
@@ -17,7 +18,7 @@ func Change(before *service.Service, after service.Service) (warnings []string) 
 	if before == nil {
 		return warnings
 	}
-	return append(warnings, limited(slices.Concat(weakerKeys(*before, after), newlyPublic(*before, after), widerRules(*before, after)))...)
+	return append(warnings, limited(slices.Concat(weakerKeys(*before, after), newlyPublic(*before, after), widerRules(*before, after), changedExpiries(*before, after)))...)
 }
 
 // weakerKeys compares the keys that hold one value.
@@ -77,6 +78,21 @@ func widerRules(before, after service.Service) (warnings []string) {
 			if existed && !slices.Contains(has, key) {
 				warnings = append(warnings, "the rule "+shown(name)+" is no longer limited by ["+key+"]")
 			}
+		}
+	}
+	return warnings
+}
+
+// changedExpiries names the rules that last longer, and the rules that guards can no longer apply by themselves.
+func changedExpiries(before, after service.Service) (warnings []string) {
+	for _, name := range slices.Sorted(maps.Keys(after.Allow)) {
+		was, existed := before.Allow[name]
+		switch is := after.Allow[name]; {
+		case !existed || !is.IsTemporary():
+		case was.IsTemporary() && is.Expires.After(was.Expires):
+			warnings = append(warnings, "the expiry of the rule "+shown(name)+" is postponed from "+timevalue.InstantText(was.Expires)+" to "+timevalue.InstantText(is.Expires)+", which widens access")
+		case !was.IsTemporary() && is.People == nil:
+			warnings = append(warnings, "the rule "+shown(name)+" now expires, so guards no longer cache it: each of its calls needs a node, even during an outage")
 		}
 	}
 	return warnings

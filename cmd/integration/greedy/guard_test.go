@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"time"
 
 	"jeton/fsm"
 	"jeton/internal/lending"
@@ -83,6 +84,25 @@ func borrowByRechecks(p *player) {
 		var answer lending.Rechecked
 		if story.Decode(p.t, p.as(p.token).must(request{body: body}).Body, &answer); i == 0 && (answer.Requests[0] == nil || answer.Requests[0].ID == 0) {
 			p.t.Fatal("the guard gets no loan")
+		}
+	}
+}
+
+// recheckTemporaryRules makes the node try the most rules twice for each open request, because only the last
+// rule has not expired.
+func recheckTemporaryRules(p *player) {
+	rules := map[string]service.Rule{"valid": {Accounts: []string{"*/*"}, Expires: time.Now().Add(time.Hour)}}
+	for _, name := range numbered("expired", service.MaxRules-1) {
+		rules[name] = service.Rule{Accounts: []string{"*/*"}, Expires: time.Now()}
+	}
+	p.on("PUT " + servicePath).must(request{body: encode(service.Service{Mode: service.Enforce, Allow: rules})})
+	session := p.openSession()
+	open := lending.OpenRequest{Basis: p.on("GET /_jeton/auth").borrow(session, p.token).Basis, Method: http.MethodGet, Target: "/"}
+	body := encode(lending.Recheck{Session: session, Requests: slices.Repeat([]lending.OpenRequest{open}, min(3000, 1_000_000/len(encode(open))))})
+	for range 5 {
+		var answer lending.Rechecked
+		if story.Decode(p.t, p.as(p.token).must(request{body: body}).Body, &answer); answer.Requests[0] == nil || answer.Requests[0].ID != 0 {
+			p.t.Fatalf("the request must continue without a loan, but the guard gets %+v", answer.Requests[0])
 		}
 	}
 }

@@ -55,7 +55,7 @@ var rows = map[string]row{
 	"GET /_jeton/auth/{path}":                     {play: callEverything(asEnvoy), fresh: true},
 	"GET /_jeton/check/{namespace}/{name}/{path}": {play: callEverything(byPath), fresh: true},
 	"POST " + servicePath + "/_lease":             {play: reportAndOpenSessions, fresh: true},
-	"POST " + servicePath + "/_recheck":           {play: borrowByRechecks, fresh: true},
+	"POST " + servicePath + "/_recheck":           {play: func(p *player) { borrowByRechecks(p); recheckTemporaryRules(p) }, fresh: true},
 	"GET " + servicePath + "/_root":               {play: readsEveryRoot, fresh: true},
 
 	// The fleet.

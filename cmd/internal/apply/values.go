@@ -10,6 +10,7 @@ import (
 
 	"jeton/internal/resource"
 	"jeton/internal/system/localfile"
+	"jeton/internal/text/timevalue"
 	"jeton/internal/text/yamltext"
 )
 
@@ -77,6 +78,8 @@ func (r *reader) field(f resource.Field, n *yaml.Node) any {
 		return r.names(f.Key, n)
 	case resource.Limit:
 		return r.narrowing(f.Key, n)
+	case resource.Expiry:
+		return r.expiry(f.Key, n)
 	case resource.Claims:
 		return r.claims(f.Key, n)
 	case resource.KeySet:
@@ -154,15 +157,29 @@ func (r *reader) rules(f resource.Field, n *yaml.Node) map[string]object {
 	for name, value := range r.members(f.Key, n) {
 		rule := object{}
 		for key, list := range r.members("the rule "+quote(name.Value), value) {
-			if _, known := resource.Lookup(f.Fields, key.Value); known {
-				rule[key.Value] = r.names(key.Value, list) // the cluster refuses an empty list
-			} else {
+			switch part, known := resource.Lookup(f.Fields, key.Value); {
+			case !known:
 				r.unknown(key, list, resource.Keys(f.Fields))
+			case part.Type == resource.Limit:
+				rule[key.Value] = r.names(key.Value, list) // the cluster refuses an empty list
+			default:
+				rule[key.Value] = r.field(part, list)
 			}
 		}
 		rules[r.word("the name of a rule", name)] = rule
 	}
 	return rules
+}
+
+// expiry returns a time as the cluster stores it, so that a different zone is no drift.
+func (r *reader) expiry(name string, n *yaml.Node) string {
+	t, err := timevalue.ParseInstant(n.Value)
+	if d, _ := timevalue.Parse(name, n.Value); d > 0 {
+		r.fail(n, "%s %s; a duration would begin again with each apply", name, err)
+	} else if err != nil {
+		r.fail(n, "%s %s", name, err)
+	}
+	return timevalue.InstantText(t)
 }
 
 func (r *reader) claims(name string, n *yaml.Node) any {

@@ -61,7 +61,7 @@ func (m *comparison) affords(steps int) bool {
 // admits says whether the settings would admit the calls. bounds is what is known about them: a rule that
 // they have all met.
 func (m *comparison) admits(settings service.Service, who Account, c service.Calls, bounds service.Rule) chance {
-	admissible := who.Account != "" && !who.Gone && c.Token != service.BoundToken && reason.RuleCanHelp(c.Reason)
+	admissible := who.Account != "" && !who.Gone && c.Token != service.BoundToken && (reason.RuleCanHelp(c.Reason) || c.Reason == reason.RuleExpired)
 	if rule, stays := settings.Allow[c.Rule]; stays && admissible && m.ruleAdmits(rule, who, c, bounds) == always {
 		return always // the usual case, which needs no search
 	}

@@ -35,18 +35,19 @@ func (i *Impact) addLoss(warning string) {
 // ServiceChange returns the impact of a change of a service. before is nil for a new service, and
 // after is nil for a deletion.
 func (r Report) ServiceChange(name string, before, after *service.Policy, accounts func(name string) Account) (impact Impact) {
-	next := cmp.Or(after, &service.Policy{}).Service
+	next := cmp.Or(after, &service.Policy{}).At(r.Now).InForce()
 	record, exists := r.State.Record(fsm.ServiceKind, name)
 	if before == nil || !exists {
 		return impact
 	}
-	callers, list := r.Callers(record, before.Service)
+	present := before.At(r.Now).InForce()
+	callers, list := r.Callers(record, present)
 	if next.Mode != service.Observe {
 		lost, m := cutOffs{}, new(comparison)
 		for c := range list {
 			who := accounts(c.Account)
 			if c.Account != service.OtherCallers && (!who.Gone || before.Mode == service.Observe) {
-				lost.judge(m, c, m.boundsOf(c, before.Service, who), next, who)
+				lost.judge(m, c, m.boundsOf(c, present, who), next, who)
 			}
 		}
 		impact = lost.impact(r)
@@ -72,14 +73,15 @@ func (r Report) AccountChange(before, after Account, policies Policies) Impact {
 	lost, m := cutOffs{}, new(comparison)
 	for _, c := range r.callsBy(before.Account) {
 		if p := policies(c.Service); p != nil && c.Outcome == service.Allowed {
-			enforced := p.Service
+			present := p.At(r.Now).InForce()
+			enforced := present
 			enforced.Mode = service.Enforce // in mode observe, only the calls that have an identity can lose it
-			lost.judge(m, c, m.boundsOf(c, enforced, before), p.Service, after)
+			lost.judge(m, c, m.boundsOf(c, enforced, before), present, after)
 		}
 	}
 	impact, search := lost.impact(r), searchFor(before.Caller)
 	for record := range r.State.Records(fsm.ServiceKind) {
-		if r.HasOtherCallers(record.Name) && search(record) && policies(record.Name) != nil && policies(record.Name).Positions(before.Caller) != nil {
+		if r.HasOtherCallers(record.Name) && search(record) && policies(record.Name) != nil && policies(record.Name).At(r.Now).Positions(before.Caller) != nil {
 			impact.addLoss("the service [" + record.Name + "] has more callers than Jeton lists, so this account may be one of them")
 			break
 		}

@@ -52,6 +52,9 @@ func (r Report) refusals(name string, policies Policies) (all []reason.Refusal) 
 		if caller == "" || needsRule && !policies(name).LacksRuleFor(service.Calls{Account: caller, Method: k.Method, Path: k.Path}) {
 			continue
 		}
+		if k.Reason == reason.RuleExpired && r.admitsAgain(policies(name), k) {
+			continue
+		}
 		why, unproven := cmp.Or(k.Reason, reason.NoRule), k.Account == ""
 		i := slices.IndexFunc(all, func(other reason.Refusal) bool { return other.Reason == why && other.Unproven == unproven })
 		if i < 0 {
@@ -66,6 +69,12 @@ func (r Report) refusals(name string, policies Policies) (all []reason.Refusal) 
 		}
 	}
 	return all
+}
+
+// admitsAgain reports whether a rule now admits refused calls, for example because its expiry was postponed.
+func (r Report) admitsAgain(p *service.Policy, k fsm.CallKey) bool {
+	_, admitted := p.At(r.Now).Admits(service.Caller{Account: k.Account}, service.Request{Method: k.Method, Target: k.Path})
+	return admitted && strings.Contains(k.Account, "/")
 }
 
 func withName(names []string, name string) []string {

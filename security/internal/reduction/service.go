@@ -9,8 +9,8 @@ import (
 )
 
 // NarrowsService reports whether a change only removes rules and values, replaces patterns by narrower ones,
-// limits rules by further lists, begins to enforce them, or shortens the outage time. It compares rules of the
-// same name. A key that it does not know must stay as it is.
+// limits rules by further lists or an earlier expiry, begins to enforce them, or shortens the outage time. It
+// compares rules of the same name. A key that it does not know must stay as it is.
 func NarrowsService(before, after service.Service) bool {
 	c := new(comparison)
 	for name, rule := range after.Allow {
@@ -52,6 +52,9 @@ func (c *comparison) narrowsRule(before, after service.Rule) bool {
 	narrows := c.narrowsList(after.Accounts, before.Accounts, wildcard.MatchStars) && WithinLimit(after.Roles, before.Roles) &&
 		WithinLimit(after.People, before.People) && (after.People == nil) == (before.People == nil) &&
 		c.narrowsList(after.Methods, before.Methods, coversMethod) && c.narrowsList(after.Paths, before.Paths, coversPath)
+	if after.IsTemporary() && (!before.IsTemporary() || !after.Expires.After(before.Expires)) {
+		after.Expires = before.Expires
+	}
 	after.Accounts, after.Roles, after.People, after.Methods, after.Paths = before.Accounts, before.Roles, before.People, before.Methods, before.Paths
 	return narrows && reflect.DeepEqual(after, before)
 }

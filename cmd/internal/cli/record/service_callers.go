@@ -145,9 +145,9 @@ func (a *accountCalls) write(w io.Writer) error {
 	if a == nil {
 		return nil
 	}
-	may := cli.Table{Header: []string{"MAY CALL", "RULE", "METHODS", "PATHS"}}
+	may := cli.Table{Header: []string{"MAY CALL", "RULE", "METHODS", "PATHS", "EXPIRES" + cli.OptionalColumn}}
 	for _, grant := range a.MayCall {
-		may.Rows = append(may.Rows, []string{grant.Service, grant.Rule, anyOr(grant.Methods), anyOr(grant.Paths)})
+		may.Rows = append(may.Rows, []string{grant.Service, grant.Rule, anyOr(grant.Methods), anyOr(grant.Paths), expiryOf(service.Rule{Expires: grant.Expires})})
 	}
 	did := callsTable("DID CALL", func(c service.Calls) string { return c.Service }, a.Calls)
 	gap := cli.Text("\n")

@@ -18,6 +18,7 @@ import (
 	"jeton/internal/reason"
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
+	"jeton/internal/text/wildcard"
 	"jeton/security/service"
 )
 
@@ -55,6 +56,7 @@ func serviceSuggestCommand(g *group) *cobra.Command {
 	cmd.Long = `Print the service as a file for 'jeton apply', in mode enforce, with rules for exactly the
 accounts that called. A rule that admits calls keeps its roles, methods and paths. An account
 with other calls gets a new rule for all methods and paths. Rules for people stay as they are.
+So do rules that expire, and their callers get no new rule.
 Review the file before you apply it.`
 	output = cli.OutputFlag(cmd.Flags(), "yaml")
 	return cmd
@@ -64,9 +66,11 @@ Review the file before you apply it.`
 // the rules of the policy, with the conditions that this release does not know.
 func suggest(policy *service.Policy, present map[string]resource.Body, callers service.Callers) (rules map[string]resource.Body, notes []string) {
 	rules = map[string]resource.Body{}
-	var added, bound, invalid, unknown, forPeople, refusedPeople []string
+	var added, bound, invalid, unknown, forPeople, refusedPeople, temporary, visitors []string
 	for name, rule := range policy.Allow {
-		if rule.People != nil { // people call rarely, so the counts do not show whether it is needed
+		if rule.IsTemporary() {
+			rules[name], temporary = present[name], append(temporary, name)
+		} else if rule.People != nil { // people call rarely, so the counts do not show whether it is needed
 			rules[name], forPeople = present[name], append(forPeople, name)
 		}
 	}
@@ -82,16 +86,21 @@ func suggest(policy *service.Policy, present map[string]resource.Body, callers s
 			unknown = append(unknown, cmp.Or(c.Address, "an unknown address"))
 		case c.Token == service.BoundToken:
 			bound = append(bound, c.Account)
+		case c.Reason == reason.RuleExpired, policy.Allow[c.Rule].IsTemporary() && !admitted:
+			visitors = append(visitors, c.Account)
 		case !reason.RuleCanHelp(c.Reason):
 			invalid = append(invalid, c.Account+" ("+c.Reason+")")
 		case admitted:
 			rule := maps.Clone(present[name])
 			resource.Set(rule, "accounts", sortedSet(append(resource.Value[[]string](rules[name], "accounts"), c.Account)))
 			rules[name] = rule
+		case slices.ContainsFunc(temporary, func(name string) bool { return namesAccount(policy.Allow[name], c.Account) }):
+			visitors = append(visitors, c.Account)
 		default:
 			added = append(added, c.Account)
 		}
 	}
+	added = slices.DeleteFunc(added, func(account string) bool { return slices.Contains(visitors, account) })
 	for _, account := range sortedSet(added) {
 		rule := resource.Body{}
 		resource.Set(rule, "accounts", []string{account})
@@ -106,6 +115,8 @@ func suggest(policy *service.Policy, present map[string]resource.Body, callers s
 	}
 	note("These accounts made calls that no rule admits now, and get all methods and paths: ", added)
 	note("These rules for people are unchanged: ", forPeople)
+	note("These rules have an expiry, and are unchanged: ", temporary)
+	note("These accounts have or had temporary access, and get no new rule: ", visitors)
 	note("These people made calls that were refused, and get no new rule: ", refusedPeople)
 	note("NOT ADMITTED: callers without a valid credential of a service account, from ", unknown)
 	note("NOT ADMITTED: calls with a token that is bound to a different service, by ", bound)
@@ -135,6 +146,10 @@ func admittingRule(policy *service.Policy, c service.Calls) (name string, admitt
 		return "", false
 	}
 	return policy.Admits(service.Caller{Account: c.Account}, request)
+}
+
+func namesAccount(rule service.Rule, account string) bool {
+	return slices.ContainsFunc(rule.Accounts, func(pattern string) bool { return wildcard.MatchStars(pattern, account) })
 }
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
