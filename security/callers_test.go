@@ -184,7 +184,7 @@ func TestTeamsSeeOnlyTheirOwnSideOfCalls(t *testing.T) {
 	// The caller's team sees the rule that names its account, without the other callers.
 	view, err := n.AccountCalls(t.Context(), bob, "apps/worker")
 	expectPermitted(t, err)
-	if text := fmt.Sprint(view.MayCall); text != "[{shop/orders apps [] []}]" || len(view.Calls) != 1 {
+	if text := fmt.Sprint(view.MayCall); text != fmt.Sprint([]service.Grant{{Service: "shop/orders", Rule: "apps"}}) || len(view.Calls) != 1 {
 		t.Errorf("%+v", view)
 	}
 	if summary, err := n.CallSummary(t.Context(), bob); err != nil || len(summary.Services) != 0 {

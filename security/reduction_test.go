@@ -51,6 +51,8 @@ var keyChanges = map[*resource.Kind][]keyChange{
 		{"allow.methods", ruleWith(`"methods":["GET"]`), ruleWith(`"methods":["HEAD"]`), takesAway},
 		{"allow.methods", ruleWith(`"methods":["GET"]`), ruleWith(`"methods":["PUT"]`), replaces},
 		{"allow.paths", ruleWith(``), ruleWith(`"paths":["/a"]`), takesAway},
+		{"allow.expires", ruleWith(``), ruleWith(`"expires":"2027-06-01T12:00:00Z"`), takesAway},
+		{"allow.expires", ruleWith(`"expires":"2027-06-01T12:00:01Z"`), ruleWith(`"expires":"2027-06-01T14:00:00+02:00"`), takesAway},
 	},
 	resource.Trusts: {
 		{"description", trustWith(`"description":"a"`), trustWith(`"description":"b"`), ignored},

@@ -89,6 +89,6 @@ func TestARuleCannotExpireWhileAMemberWouldIgnoreThat(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"node.max_feature_level=16"}}).Nodes[0]
 		admin := commandtest.Admin(t, n.URL())
-		admin.Has(admin.Do("service create shop/orders --rule", "incident: accounts=ops/* expires=4h"), exit.Failed, "level 17")
+		admin.Has(admin.Do("service create shop/orders --rule", "incident: accounts=ops/* expires=4h"), exit.Failed, "needs a higher feature level")
 	})
 }

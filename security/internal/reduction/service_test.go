@@ -3,7 +3,6 @@ package reduction
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"jeton/security/service"
 )
@@ -43,17 +42,5 @@ func TestTheComparisonOfPatternsIsBounded(t *testing.T) {
 	}
 	if NarrowsService(withRule("shop/web", wide...), withRule("shop/web", narrow...)) {
 		t.Error("5,000 paths were each compared with thousands of others")
-	}
-}
-
-func TestOnlyAnEarlierExpiryIsAReduction(t *testing.T) {
-	until := func(expires time.Time) service.Service {
-		return service.Service{Allow: map[string]service.Rule{"web": {Accounts: []string{"shop/web"}, Expires: expires}}}
-	}
-	noon := time.Date(2027, 6, 1, 12, 0, 0, 0, time.UTC)
-	for _, later := range []time.Time{noon.Add(time.Second), {}} {
-		if !NarrowsService(until(later), until(noon)) || NarrowsService(until(noon), until(later)) {
-			t.Errorf("an expiry at noon must be narrower than the expiry %v", later)
-		}
 	}
 }

@@ -176,14 +176,23 @@ func writeRules(w io.Writer, rules map[string]service.Rule) error {
 	if fmt.Fprintln(w); len(rules) == 0 {
 		return cli.Text("It has no rules.\n")(w)
 	}
-	t := cli.Table{Header: []string{"RULE", "ACCOUNTS", "ROLES", "METHODS", "PATHS", "PEOPLE" + cli.OptionalColumn, "EXPIRES" + cli.OptionalColumn}}
+	t := cli.Table{Header: []string{"RULE", "ACCOUNTS", "ROLES", "METHODS", "PATHS", "PEOPLE" + cli.OptionalColumn}}
+	anyExpires := slices.ContainsFunc(slices.Collect(maps.Values(rules)), service.Rule.IsTemporary)
+	if anyExpires {
+		t.Header = append(t.Header[:len(t.Header)-1], "PEOPLE", "EXPIRES")
+	}
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		r := rules[name]
-		row := []string{name, anyOr(r.Accounts), anyOr(r.Roles), anyOr(r.Methods), anyOr(r.Paths), ""}
+		row := []string{name, anyOr(r.Accounts), anyOr(r.Roles), anyOr(r.Methods), anyOr(r.Paths)}
 		if r.People != nil {
-			row = []string{name, "(none)", "(none)", anyOr(r.Methods), anyOr(r.Paths), cli.RoleList(r.People)}
+			row = []string{name, "(none)", "(none)", anyOr(r.Methods), anyOr(r.Paths)}
 		}
-		t.Rows = append(t.Rows, append(row, expiryOf(r)))
+		if anyExpires {
+			row = append(row, cli.RoleList(r.People), expiryOf(r))
+		} else if r.People != nil {
+			row = append(row, cli.RoleList(r.People))
+		}
+		t.Rows = append(t.Rows, row)
 	}
 	return t.Write(w)
 }

@@ -147,7 +147,11 @@ func (a *accountCalls) write(w io.Writer) error {
 	}
 	may := cli.Table{Header: []string{"MAY CALL", "RULE", "METHODS", "PATHS", "EXPIRES" + cli.OptionalColumn}}
 	for _, grant := range a.MayCall {
-		may.Rows = append(may.Rows, []string{grant.Service, grant.Rule, anyOr(grant.Methods), anyOr(grant.Paths), expiryOf(service.Rule{Expires: grant.Expires})})
+		row := []string{grant.Service, grant.Rule, anyOr(grant.Methods), anyOr(grant.Paths)}
+		if !grant.Expires.IsZero() {
+			row = append(row, expiryOf(service.Rule{Expires: grant.Expires}))
+		}
+		may.Rows = append(may.Rows, row)
 	}
 	did := callsTable("DID CALL", func(c service.Calls) string { return c.Service }, a.Calls)
 	gap := cli.Text("\n")
