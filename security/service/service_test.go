@@ -78,7 +78,7 @@ func TestEachFaultOfTheSettingsIsNamed(t *testing.T) {
 		`{"public": ["/a/:id"]}`:                    "not a name in braces or after a colon",
 		`{"public": ["/a,/b"]}`:                     "be one path",
 		`{"public": ["/a,b/c:run"]}`:                "",
-		`{"allow": {"a b": {"roles": ["r"]}}}`:      "the name of a rule",
+		`{"allow": {"a b": {"roles": ["r"]}}}`:      "the rule [a b] needs a different name",
 		`{"allow": {"r": {}}}`:                      "must name [accounts] or [roles]",
 		`{"allow": {"r": {"methods": ["GET"]}}}`:    "must name [accounts] or [roles]",
 		`{"allow": {"r": {"accounts": []}}}`:        "[accounts] is empty",

@@ -24,8 +24,8 @@ import (
 // lastWithoutExpiry is the last release whose guards know nothing about rules that expire.
 const lastWithoutExpiry = "a248c1ed"
 
-// incident is a service whose caller may always use /orders, and may use /admin for a while.
-type incident struct {
+// expirySite is a service whose caller may always use /orders, and may use /admin for a while.
+type expirySite struct {
 	*processes
 	token             string
 	node              *gateway // the first node's own check
@@ -35,7 +35,7 @@ type incident struct {
 func TestARuleExpiresAtEveryEnforcementPoint(t *testing.T) {
 	slow(t)
 	need(t, "nginx")
-	i := startIncident(t)
+	i := newExpirySite(t)
 	t.Run("in a healthy cluster", func(t *testing.T) {
 		i.expireAfter(t, 3*time.Second, http.StatusForbidden, func() {})
 	})
@@ -55,9 +55,9 @@ func (g *gateway) withURL(url string) *gateway {
 	return &gateway{name: g.name, url: url, client: g.client}
 }
 
-func startIncident(t *testing.T) incident {
+func newExpirySite(t *testing.T) expirySite {
 	old := programtest.Release(t, lastWithoutExpiry)
-	i := incident{processes: startProcesses(t)}
+	i := expirySite{processes: startProcesses(t)}
 	i.leader(t)
 	tokenOf := func(account string) string {
 		i.jeton(t, "account", "create", account)
@@ -84,7 +84,7 @@ func startIncident(t *testing.T) incident {
 }
 
 // admitUntil sets the expiry, and waits until both guards cache the caller's permanent access again.
-func (i incident) admitUntil(t *testing.T, expires time.Time) {
+func (i expirySite) admitUntil(t *testing.T, expires time.Time) {
 	i.jeton(t, "service", "update", "shop/orders", "--rule", "incident: accounts=shop/web expires="+expires.Format(time.RFC3339Nano))
 	testkit.Eventually(t, "two guards with a cache", func() error {
 		for _, g := range i.guards {
@@ -98,7 +98,7 @@ func (i incident) admitUntil(t *testing.T, expires time.Time) {
 }
 
 // expireAfter opens streams, brings the expiry forward, causes the fault, and then calls until after the expiry.
-func (i incident) expireAfter(t *testing.T, lifetime time.Duration, refusal int, fault func()) {
+func (i expirySite) expireAfter(t *testing.T, lifetime time.Duration, refusal int, fault func()) {
 	i.admitUntil(t, time.Now().Add(time.Hour))
 	var temporary, permanent []guardtest.Stream
 	for _, g := range i.guards {
@@ -123,7 +123,7 @@ func (i incident) expireAfter(t *testing.T, lifetime time.Duration, refusal int,
 	}
 }
 
-func (i incident) callAcross(t *testing.T, g *gateway, expires time.Time, refusal int) {
+func (i expirySite) callAcross(t *testing.T, g *gateway, expires time.Time, refusal int) {
 	const laterCalls = 5
 	before, after := 0, 0
 	for pace := time.Tick(20 * time.Millisecond); after < laterCalls && !t.Failed(); <-pace {
