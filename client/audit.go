@@ -51,6 +51,15 @@ type AuditEvent struct {
 	NameClaimed bool `json:"name_claimed,omitempty"`
 	// Count is set if the event sums up requests that guards have admitted.
 	Count int64 `json:"count,omitempty"`
+	// GuardAddresses says where those requests came from. It is nil for other events.
+	GuardAddresses *GuardAddresses `json:"guard_addresses,omitempty"`
+}
+
+// GuardAddresses are the source addresses of requests that guards have admitted, as the guards claim them.
+type GuardAddresses struct {
+	Claimed  []string `json:"claimed,omitempty"`
+	Overflow bool     `json:"overflow,omitempty"` // there were more addresses than could be recorded
+	Unknown  bool     `json:"unknown,omitempty"`  // some requests were reported without an address
 }
 
 // An AuditNode says whether a node's log was searched, and what it may lack.
@@ -70,5 +79,11 @@ func (c *Client) SearchAudit(ctx context.Context, q AuditQuery) (AuditResult, er
 	if q.Limit != 0 {
 		query.Set("limit", strconv.Itoa(q.Limit))
 	}
-	return fetch[AuditResult](ctx, c, http.MethodGet, withQuery("/_jeton/audit", query), nil)
+	result, err := fetch[AuditResult](ctx, c, http.MethodGet, withQuery("/_jeton/audit", query), nil)
+	for i, e := range result.Events {
+		if e.Count > 0 && e.GuardAddresses == nil { // from a node of an older release
+			result.Events[i].GuardAddresses = &GuardAddresses{Unknown: true}
+		}
+	}
+	return result, err
 }

@@ -59,6 +59,9 @@ type GuardOptions struct {
 // If the service has an outage time, the Guard keeps admitting the callers that it knows, and keeps their
 // requests open, for that long after it has last reached a node that could decide.
 //
+// The audit log records each request's RemoteAddr as the caller's address. Behind a load balancer, set that
+// field before the request reaches the Guard.
+//
 // Where a path has decided, the Guard removes the headers that could change it, such as SCRIPT_NAME and
 // X-Forwarded-Prefix. A request with a method override passes only if the rules admit both methods.
 type Guard struct {
@@ -222,7 +225,7 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	o.inspect(r)
 	o.tokenHeader = *g.state.tokenHeader.Load()
 	o.key, o.single = credentialKeyOf(r.Header, o.tokenHeader)
-	d, session := g.admit(o, r.Header)
+	d, session := g.admit(o, r.Header, remoteHost(r.RemoteAddr))
 	if d == nil {
 		var err error
 		if d, err = g.askOrFallBack(o, r, session); err != nil {
@@ -238,10 +241,10 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	o.writer.serve(g.checker.next, r, func() { g.finish(o) })
 }
 
-func (g *Guard) admit(o *openRequest, h http.Header) (*cachedDecision, *session) {
+func (g *Guard) admit(o *openRequest, h http.Header, host string) (*cachedDecision, *session) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.state.admitByLease(o, h, g.now())
+	return g.state.admitByLease(o, h, host, g.now())
 }
 
 // finish does not use step, which would cost each request another reading of the clocks.

@@ -14,8 +14,8 @@ import (
 const fallbackDelay = 500 * time.Millisecond
 
 // admitByLease decides from the session's cache. If it cannot, it returns the session in which a node's decision
-// should be cached, if any.
-func (st *guardState) admitByLease(o *openRequest, h http.Header, now instant) (*cachedDecision, *session) {
+// should be cached, if any. The caller's host is only for the audit log.
+func (st *guardState) admitByLease(o *openRequest, h http.Header, host string, now instant) (*cachedDecision, *session) {
 	if st.phase(now) != phaseLeased {
 		return nil, nil
 	}
@@ -29,7 +29,7 @@ func (st *guardState) admitByLease(o *openRequest, h http.Header, now instant) (
 	case s.terms.ForwardKeys && s.hasUncheckedCredential(o, h, d): // only a node knows whether the service may get it
 	case d != nil:
 		if d != s.public {
-			s.countUse(d, rule)
+			s.countUse(d, rule, host, now.boot)
 			o.writer.decision.noteRule(s.terms, d.Rules[rule])
 		}
 		st.register(o, d, now)

@@ -51,6 +51,9 @@ type session struct {
 	poll     uint64            // the node's request for all uses, until they are due
 	reports  uint64            // the number of the latest request
 	canceled [][3]uint64       // its uses, if it was canceled and so may not have arrived
+
+	dueAddresses    []useAddresses // for the first of dueUses, in the same order
+	dueAddressBytes int            // their size as JSON
 }
 
 // cachedDecision is a node's decision that a request may pass.
@@ -66,7 +69,8 @@ type cachedDecision struct {
 	valid         time.Duration   // see outlasts
 	origin        *cachedDecision // in the previous fallback, if it was migrated from there
 	used          time.Duration
-	uses          []uint64 // not reported yet, for each of Rules; nil: there are none
+	uses          []ruleUses // not reported yet, for each of Rules; nil: there are none
+	addresses     loanAddresses
 }
 
 // size returns the bytes of the fields that vary in length. d may be nil.
@@ -187,11 +191,16 @@ func (s *session) hasUncheckedCredential(o *openRequest, h http.Header, d *cache
 }
 
 // countUse records for the next report that a rule has admitted a request.
-func (s *session) countUse(d *cachedDecision, rule int) {
+func (s *session) countUse(d *cachedDecision, rule int, host string, now time.Duration) {
 	if d.uses == nil {
-		d.uses, s.used = make([]uint64, len(d.Rules)), append(s.used, d)
+		d.uses, s.used = make([]ruleUses, len(d.Rules)), append(s.used, d)
+		// A new period begins only here, where no unreported use refers to a slot.
+		if d.addresses.hosts == nil || now-d.addresses.since >= addressPeriod {
+			d.addresses = loanAddresses{since: now}
+		}
 	}
-	d.uses[rule]++
+	d.uses[rule].count++
+	d.uses[rule].from[d.addresses.slotOf(host)] = true
 }
 
 // keep records the loan of a decision that was requested at asked, and reports whether the Guard may rely on it.
@@ -287,9 +296,10 @@ func (s *session) takeUses(d *cachedDecision) (taken bool) {
 	if len(s.dueUses) >= maxUses {
 		return false
 	}
-	for i, count := range d.uses {
-		if count > 0 {
-			s.dueUses = append(s.dueUses, [3]uint64{d.Loan, uint64(d.Rules[i]), count})
+	for i, uses := range d.uses {
+		if uses.count > 0 {
+			s.dueUses = append(s.dueUses, [3]uint64{d.Loan, uint64(d.Rules[i]), uses.count})
+			s.addAddresses(d.addresses.hosts, uses)
 		}
 	}
 	d.uses = nil
@@ -315,6 +325,7 @@ func (s *session) report(now time.Duration, last bool) leaseRequest {
 	r := leaseRequest{Session: s.id, Confirmed: s.sequence, Released: s.released, Uses: s.dueUses, End: last}
 	s.reports++
 	r.Report, s.released, s.dueUses = s.reports, nil, nil
+	r.Addresses, s.dueAddresses, s.dueAddressBytes = s.dueAddresses, nil, 0
 	if len(s.canceled)+len(r.Uses) <= maxUses {
 		r.Repeated, s.canceled = s.canceled, nil
 	}
@@ -331,7 +342,7 @@ func (s *session) leftOver() (count int64) {
 	}
 	for _, d := range s.used {
 		for _, uses := range d.uses {
-			count += int64(uses)
+			count += int64(uses.count)
 		}
 	}
 	return count

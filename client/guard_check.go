@@ -50,7 +50,7 @@ func (g *Guard) awaitDecision(o *openRequest, r *http.Request, s *session, timeo
 	for come := false; t.come != nil; {
 		var leased <-chan struct{}
 		g.step(func(now instant) {
-			d, s = g.state.admitByLease(o, r.Header, now)
+			d, s = g.state.admitByLease(o, r.Header, remoteHost(r.RemoteAddr), now)
 			leased = g.leased
 		})
 		if d != nil {

@@ -30,6 +30,8 @@ type leaseRequest struct {
 	Report   uint64      `json:"report,omitempty"`
 	Repeated [][3]uint64 `json:"repeated,omitempty"`
 
+	Addresses []useAddresses `json:"addresses,omitempty"`
+
 	Polled        uint64 `json:"polled,omitempty"`
 	Unreported    int64  `json:"unreported,omitempty"`
 	UnreportedAge int64  `json:"unreported_age,omitempty"`
@@ -40,6 +42,11 @@ type leaseRequest struct {
 	Leaving  bool   `json:"leaving,omitempty"`
 
 	TLS *certificateRequest `json:"tls,omitempty"`
+}
+
+type useAddresses struct {
+	From     []string `json:"from,omitempty"`
+	Overflow bool     `json:"overflow,omitempty"`
 }
 
 type certificateRequest struct {

@@ -410,7 +410,7 @@ func (w *walk) checkLease() error {
 		want = nil
 	}
 	o := walkRequest()
-	d, _ := w.st.admitByLease(o, nil, w.now)
+	d, _ := w.st.admitByLease(o, nil, "", w.now)
 	return w.checkAdmission("lease", o, d, want)
 }
 

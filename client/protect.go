@@ -182,7 +182,10 @@ func (g *guard) check(r *http.Request, authorization []string) (http.Header, err
 // forwarded returns the headers that describe a request to Jeton. The query is left out, because it
 // may contain secrets.
 func forwarded(r *http.Request, authorization []string, path string) http.Header {
-	address, _, _ := net.SplitHostPort(r.RemoteAddr)
+	address, _, err := net.SplitHostPort(r.RemoteAddr)
+	if err != nil { // a middleware may have set an address without a port
+		address = canonicalIP(remoteHost(r.RemoteAddr))
+	}
 	return http.Header{
 		"Authorization":      authorization,
 		"X-Forwarded-For":    {address},

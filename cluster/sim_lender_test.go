@@ -79,9 +79,9 @@ func (s *simState) terms(service string) simTerms {
 	return t
 }
 
-func (simTerms) Outline() lending.Outline { return lending.Outline{RestsOn: []string{simSettings}} }
-func (t simTerms) Holds(s *simState) bool { return s.terms(t.service) == t }
-func (simTerms) Used(int, int64)          {}
+func (simTerms) Outline() lending.Outline           { return lending.Outline{RestsOn: []string{simSettings}} }
+func (t simTerms) Holds(s *simState) bool           { return s.terms(t.service) == t }
+func (simTerms) Used(int, int64, lending.Addresses) {}
 
 // simCredential is what a caller presents, and the fact that it is valid.
 type simCredential struct{ name, secret string }
@@ -90,9 +90,9 @@ func (c simCredential) Outline() lending.Outline {
 	return lending.Outline{Key: c.String(), RestsOn: []string{c.name}}
 }
 
-func (c simCredential) Holds(s *simState) bool { return s.Secrets[c.name] == c.secret }
-func (simCredential) Used(int, int64)          {}
-func (c simCredential) String() string         { return c.name + ":" + c.secret }
+func (c simCredential) Holds(s *simState) bool           { return s.Secrets[c.name] == c.secret }
+func (simCredential) Used(int, int64, lending.Addresses) {}
+func (c simCredential) String() string                   { return c.name + ":" + c.secret }
 
 func parseSimCredential(text string) simCredential {
 	name, secret, _ := strings.Cut(text, ":")

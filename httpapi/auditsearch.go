@@ -59,6 +59,8 @@ type auditEvent struct {
 	Fingerprint string `json:"fingerprint,omitempty"`
 	NameClaimed bool   `json:"name_claimed,omitempty"`
 	Count       int64  `json:"count,omitempty"`
+
+	GuardAddresses *audit.GuardAddresses `json:"guard_addresses,omitempty"`
 }
 
 // searchAudit returns the events of all nodes, the newest first.
@@ -75,7 +77,7 @@ func (s *server) searchAudit(ctx context.Context, r *request) (answer, error) {
 		d := e.Decision()
 		events[i] = auditEvent{
 			e.Time.UnixMilli(), e.Node, e.Action, e.Outcome, e.User, e.Address, e.ClaimedAddress(), e.Sentence(), e.Line,
-			d.RequestID, d.Service, d.Rule, d.Reason, d.TokenName, d.Fingerprint, d.Claimed, e.Count(),
+			d.RequestID, d.Service, d.Rule, d.Reason, d.TokenName, d.Fingerprint, d.Claimed, e.Count(), e.GuardAddresses(),
 		}
 	}
 	body := object{{"nodes", result.Nodes}, {"complete", result.Complete()}, {"more", result.More}, {"events", events}}

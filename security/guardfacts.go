@@ -89,7 +89,7 @@ func (t guardTerms) Holds(state guardState) bool {
 }
 
 // Used implements lending.Fact. Public requests are not counted.
-func (guardTerms) Used(int, int64) {}
+func (guardTerms) Used(int, int64, lending.Addresses) {}
 
 // guardYes is the fact that a credential has the same caller, with the same roles and the same end. Under
 // the same terms, the same rules then admit its requests. It refers to no record but its service's, which
@@ -252,7 +252,7 @@ func (y *guardYes) hasSameCaller(state guardState) bool {
 }
 
 // Used implements lending.Fact. It records what CheckService would have.
-func (y *guardYes) Used(position int, count int64) {
+func (y *guardYes) Used(position int, count int64, from lending.Addresses) {
 	s, now := y.service, y.service.now()
 	i, admits := slices.BinarySearchFunc(y.rules, position, func(r admittingRule, position int) int { return cmp.Compare(r.position, position) })
 	if !admits || y.until != 0 && now.Add(-reportDelay).UnixMilli() > y.until {
@@ -261,7 +261,7 @@ func (y *guardYes) Used(position int, count int64) {
 	s.calls.CountMany(y.record, fsm.CallKey{Account: y.account, Rule: y.rules[i].name}, count, now)
 	if s.audit.wants(audit.AccessGranted) {
 		key := guarduses.Key{Service: y.record.Name, Rule: y.rules[i].name, Account: y.account, TokenName: y.token.Name, TokenType: y.token.Type, Previous: y.previous}
-		s.guardUses.Add(key, s.budgetOf(s.state.Current(), key.Service), count, now)
+		s.guardUses.Add(key, s.budgetOf(s.state.Current(), key.Service), count, from, now)
 	}
 	if hour := now.Truncate(time.Hour).Unix(); !y.ownTeam || y.notedHour.Swap(hour) == hour {
 		return

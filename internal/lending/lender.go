@@ -31,7 +31,7 @@ type Fact[S State] interface {
 	// needless recall is always correct.
 	Holds(S) bool
 	// Used reports that the guard has admitted that many requests by one rule of its service.
-	Used(rule int, count int64)
+	Used(rule int, count int64, from Addresses)
 }
 
 // Outline is what the lender needs to store a Fact.

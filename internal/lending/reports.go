@@ -74,3 +74,11 @@ func (l *Lender[S]) noteDiscarded(service string, r Request) {
 		l.noteUnreported(Guard{Service: service}, r)
 	}
 }
+
+// addressesOf returns the addresses for a position in Uses. A repeated use has a negative position, and no addresses.
+func (r *Request) addressesOf(position int) Addresses {
+	if position < 0 || position >= len(r.Addresses) {
+		return Addresses{}
+	}
+	return r.Addresses[position]
+}

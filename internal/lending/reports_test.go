@@ -79,3 +79,15 @@ func TestARepeatedReportCountsOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestAddressesBelongToTheUsesOfTheirOwnReport(t *testing.T) {
+	s := &session[*state]{unreported: time.Second}
+	s.loans.put(1, new(sharedFact[*state]))
+	used, _ := s.credit(Request{
+		Report: 2, Repeated: [][3]uint64{{1, 0, 1}}, Uses: [][3]uint64{{99, 0, 1}, {1, 1, 1}, {1, 2, 1}},
+		Addresses: []Addresses{{From: []string{"10.0.0.99"}}, {From: []string{"10.0.0.1"}}},
+	})
+	if len(used) != 3 || used[0].from.From != nil || !slices.Equal(used[1].from.From, []string{"10.0.0.1"}) || used[2].from.From != nil {
+		t.Errorf("counted %v", used)
+	}
+}

@@ -132,7 +132,7 @@ func (l *Lender[S]) Renew(ctx context.Context, service string, r Request) Respon
 	arrived := l.cfg.Clock()
 	s, used, hold := l.receive(service, r, arrived)
 	for _, u := range used {
-		u.fact.Used(u.rule, u.count)
+		u.fact.Used(u.rule, u.count, u.from)
 	}
 	if s == nil {
 		l.mu.Lock()
@@ -155,6 +155,7 @@ type use[S State] struct {
 	fact  Fact[S]
 	rule  int
 	count int64
+	from  Addresses
 }
 
 // credit returns as much of the reported uses as the session's loans and leases could have admitted, and
@@ -165,13 +166,14 @@ func (s *session[S]) credit(r Request) (used []use[S], lost int64) {
 		reported = slices.Concat(r.Repeated, r.Uses)
 	}
 	s.report = max(s.report, r.Report)
-	for _, u := range reported[:min(len(reported), maxUses)] {
+	repeated := len(reported) - len(r.Uses)
+	for i, u := range reported[:min(len(reported), maxUses)] {
 		id, rule, count := u[0], u[1], min(u[2], uint64(s.unreported/quickestRequest))
 		if f := s.loans.entries[id]; f == nil {
 			lost += int64(count)
 		} else if count > 0 {
 			s.unreported -= time.Duration(count) * quickestRequest
-			used = append(used, use[S]{f.Fact, int(rule), int64(count)})
+			used = append(used, use[S]{f.Fact, int(rule), int64(count), r.addressesOf(i - repeated)})
 		}
 	}
 	return used, lost

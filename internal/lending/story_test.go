@@ -35,8 +35,8 @@ func (v valid) Outline() Outline {
 	return Outline{Key: string(v), RestsOn: []string{string(v)}, Caller: "shop"}
 }
 
-func (v valid) Holds(s *state) bool { return !slices.Contains(s.revoked, string(v)) }
-func (valid) Used(int, int64)       {}
+func (v valid) Holds(s *state) bool      { return !slices.Contains(s.revoked, string(v)) }
+func (valid) Used(int, int64, Addresses) {}
 
 // story is a lender whose node has a lease, and is not late, unless a test says so.
 type story struct {

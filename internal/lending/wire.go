@@ -19,6 +19,8 @@ type Request struct {
 	Released []uint64 `json:"released"`
 	// Uses count admitted requests. Each has a loan, the position of a rule in the terms, and a count.
 	Uses [][3]uint64 `json:"uses"`
+	// Addresses has an entry for each of Uses, in the same order. It may end early, and earlier releases send none.
+	Addresses []Addresses `json:"addresses,omitempty"`
 	// Report numbers the requests of a session. Repeated has the Uses of the previous request, if the guard has
 	// canceled that one. They count only if it has not arrived.
 	Report   uint64      `json:"report"`
@@ -48,6 +50,15 @@ type Request struct {
 
 	// Waited is for how long the node has held the request before it gave it to the Lender. No guard can state it.
 	Waited time.Duration `json:"-"`
+}
+
+// MaxAddresses is how many source addresses a guard reports for one use.
+const MaxAddresses = 4
+
+// Addresses says where the requests of one use came from. Nothing in it is verified.
+type Addresses struct {
+	From     []string `json:"from,omitempty"`     // "" stands for a caller without an IP address
+	Overflow bool     `json:"overflow,omitempty"` // there were further addresses
 }
 
 // About is what a guard or a proxy says about itself. Nothing in it is verified.

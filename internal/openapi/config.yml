@@ -178,3 +178,10 @@ components:
         fingerprint: {type: string, description: Tells unknown credentials apart.}
         name_claimed: {type: boolean, description: "The caller only stated `user` and `token_name`, without their secret."}
         count: {type: integer, format: int64, description: The requests in a summary of what guards admitted.}
+        guard_addresses:
+          type: object
+          description: Where the requests in a summary came from.
+          properties:
+            claimed: {$ref: Strings, description: "The source addresses, as the guards claim them."}
+            overflow: {type: boolean, description: There were more addresses than could be recorded.}
+            unknown: {type: boolean, description: Some requests were reported without an address.}

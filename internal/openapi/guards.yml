@@ -37,6 +37,14 @@ paths:
               type: [array, "null"]
               description: "Requests that the guard has admitted. Each entry has a loan, the position of a rule in the terms, and a count."
               items: {type: array, minItems: 3, maxItems: 3, items: {type: integer, format: int64}}
+            addresses:
+              type: array
+              description: Where the requests came from. The entries match those of `uses` by position, and the list may end early.
+              items:
+                type: object
+                properties:
+                  from: {$ref: Strings, description: Up to four IP addresses. Any other string counts as an unknown address.}
+                  overflow: {type: boolean, description: There were further addresses.}
             end: {type: boolean, description: The guard has given up its lease and all of its loans.}
             floor: &floor {type: integer, format: int64, description: "The latest `revocation` that the guard has learned of. Without it, a node answers only with a lease."}
             forget: {$ref: Strings, description: Sessions whose callers the guard no longer admits in an outage.}

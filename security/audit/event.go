@@ -30,6 +30,8 @@ type Event struct {
 	Differences []string
 	// Summary is set if the event stands for requests that guards have admitted by themselves.
 	Summary *Summary
+	// GuardAddresses says where the requests of the Summary came from.
+	GuardAddresses GuardAddresses
 	// Party, such as a team, is set for a change that may be evidence but may also be routine. The
 	// change then counts against that party's share of the log. Party is not written.
 	Party string

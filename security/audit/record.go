@@ -47,7 +47,8 @@ type Record struct {
 		Count       int64  `json:"guard.count"`
 		From        string `json:"guard.from"`
 
-		Differences []string `json:"differences"`
+		Differences []string       `json:"differences"`
+		Addresses   GuardAddresses `json:"guard.addresses"`
 
 		Put, Create, Change, Delete, Invalidate map[string]any
 	}

@@ -11,6 +11,13 @@ import (
 // Sentence says in plain words what happened. It has no full stop, because it may end with a
 // name. It contains text from clients, which must be escaped wherever it is shown.
 func (r Record) Sentence() string {
+	if from := r.GuardAddresses(); from != nil {
+		return r.sentenceWithRule() + "; " + from.phrase()
+	}
+	return r.sentenceWithRule()
+}
+
+func (r Record) sentenceWithRule() string {
 	switch f := &r.fields; {
 	case f.Rule != "":
 		return r.sentence() + ", by the rule " + word(f.Rule)

@@ -25,8 +25,10 @@ const maxGuardGaps = 5
 const maxMissingReports = 1000
 
 // summary ends a line with the times, where a search finds them without parsing it.
-func (l *line) summary(s *Summary) {
+func (l *line) summary(s *Summary, from GuardAddresses) {
 	if s != nil {
+		from.Unknown = from.Unknown || s.Missing
+		l.value("guard.addresses", from)
 		l.value("guard.count", s.Count)
 		l.time("guard.from", s.From)
 		l.time("guard.to", s.To)

@@ -33,7 +33,7 @@ func TestASearchFindsASummaryByItsPeriodAndNamesMissingReports(t *testing.T) {
 		if err != nil || len(found.Records) != c.events || len(found.Gaps) != c.gaps {
 			t.Fatalf("%s: %d events, gaps %+v, %v", name, len(found.Records), found.Gaps, err)
 		}
-		const sentence = "shop/web (token leaked) was allowed 4 requests by guards of shop/orders in the 30s before, by the rule web"
+		const sentence = "shop/web (token leaked) was allowed 4 requests by guards of shop/orders in the 30s before, by the rule web; addresses unknown"
 		if c.query.Token != "" && found.Records[0].Sentence() != sentence {
 			t.Errorf("%s: %s", name, found.Records[0].Sentence())
 		}

@@ -46,10 +46,10 @@ type world struct {
 	teams    int
 }
 
-func newWorld(t *testing.T) *world {
+func newWorld(t *testing.T, settings ...string) *world {
 	provider := signintest.NewProvider(t)
 	w := &world{
-		node:     nodetest.StartWith(t, 1, nodetest.Options{Settings: append(provider.Settings, story.TokenServiceOn)}).Nodes[0],
+		node:     nodetest.StartWith(t, 1, nodetest.Options{Settings: append(append(settings, provider.Settings...), story.TokenServiceOn)}).Nodes[0],
 		provider: provider,
 		issuer:   testissuer.Offline("https://token.actions.githubusercontent.com", "ES256"),
 	}

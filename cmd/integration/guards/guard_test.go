@@ -38,14 +38,14 @@ type shop struct {
 	web, guardToken string
 }
 
-func newShop(t *testing.T) *shop {
+func newShop(t *testing.T, settings ...string) *shop {
 	t.Helper()
 	upstream := testkit.Server(t, http.HandlerFunc(serveOrders))
 	upstream.Config.Protocols = new(http.Protocols)
 	upstream.Config.Protocols.SetHTTP1(true)
 	upstream.Config.Protocols.SetUnencryptedHTTP2(true)
 	upstream.Start()
-	n := nodetest.Start(t, 1).Nodes[0]
+	n := nodetest.StartWith(t, 1, nodetest.Options{Settings: settings}).Nodes[0]
 	s := &shop{t: t, node: n, url: n.URL(), upstream: upstream.URL}
 	s.admin().Must("account", "create", "shop/web")
 	s.admin().Must("account", "create", "shop/orders")

@@ -219,7 +219,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/guarduses",
-		ours: []string{"internal/system/longlock", "security/audit"},
+		ours: []string{"internal/lending", "internal/system/longlock", "security/audit"},
 	},
 	{
 		pkg:  "security/internal/lastuse",

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"jeton/internal/lending"
 	"jeton/internal/system/longlock"
 	"jeton/security/audit"
 )
@@ -18,10 +19,12 @@ const (
 	Lag = 4 * time.Second
 	// period is how long requests are summed up. A search allows for lines that are a minute out of order.
 	period = 30 * time.Second
-	// maxSums bounds the sums of one budget in a period, at about 12 MiB.
+	// maxSums bounds the sums of one budget in a period, at about 16 MiB.
 	maxSums = 30_000
 	// burst is how many events are queued at a time. It is well below the capacity of the log's queue.
 	burst = 1000
+	// burstAddresses is how many addresses are queued at a time. They take up to 1.3 MB.
+	burstAddresses = 30_000
 )
 
 // Key says which requests are summed up together.
@@ -31,14 +34,23 @@ type Key struct {
 	Previous               bool // the value from before the token's last rotation
 }
 
+// sum is what the Log knows about the requests of one Key.
+type sum struct {
+	audit.Summary
+	addresses audit.GuardAddresses
+}
+
+// usage is what one budget has been charged in a period.
+type usage struct{ sums, addresses int }
+
 // Log has the sums that the audit log does not have yet.
 type Log struct {
 	record func(audit.Event)
 	drain  func()
 
 	mu      sync.Mutex
-	sums    map[Key]audit.Summary
-	budgets map[string]int // how many of the sums each has
+	sums    map[Key]*sum
+	budgets map[string]usage
 
 	flushing longlock.Mutex // makes Flush wait for the sums that another Flush has taken
 }
@@ -47,30 +59,37 @@ type Log struct {
 func New(record func(audit.Event), drain func()) *Log { return &Log{record: record, drain: drain} }
 
 // Add counts requests that a guard has just reported. budget is that of their service.
-func (l *Log) Add(k Key, budget string, count int64, now time.Time) {
+func (l *Log) Add(k Key, budget string, count int64, from lending.Addresses, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, known := l.sums[k]
-	if !known && l.budgets[budget] >= maxSums {
+	used := l.budgets[budget]
+	if !known && used.sums >= maxSums {
 		l.add(Key{Service: k.Service}, count, now.Add(-Lag), now)
 		return
 	}
-	if l.add(k, count, now.Add(-Lag), now); !known {
-		l.budgets[budget]++
+	if !known {
+		used.sums++
 	}
+	l.add(k, count, now.Add(-Lag), now).addAddresses(from, &used)
+	l.budgets[budget] = used
 }
 
 // add extends a sum. One without an account is about missing reports. The caller holds l.mu.
-func (l *Log) add(k Key, count int64, from, to time.Time) {
+func (l *Log) add(k Key, count int64, from, to time.Time) *sum {
 	if l.sums == nil {
-		l.sums, l.budgets = map[Key]audit.Summary{}, map[string]int{}
+		l.sums, l.budgets = map[Key]*sum{}, map[string]usage{}
 		time.AfterFunc(period, l.Flush)
 	}
-	sum, known := l.sums[k]
-	if known && sum.From.Before(from) {
-		from = sum.From
+	s := l.sums[k]
+	if s == nil {
+		s = new(sum)
+		l.sums[k] = s
+	} else if s.From.Before(from) {
+		from = s.From
 	}
-	l.sums[k] = audit.Summary{Count: sum.Count + count, From: from, To: to, Missing: k.Account == ""}
+	s.Summary = audit.Summary{Count: s.Count + count, From: from, To: to, Missing: k.Account == ""}
+	return s
 }
 
 // Missing records that the log lacks requests that a guard may have admitted since a time. The count is 0 if
@@ -85,7 +104,7 @@ func (l *Log) Missing(service string, count int64, since, now time.Time) {
 func (l *Log) WriteMissing(since map[string]time.Time, now time.Time) {
 	for services := range slices.Chunk(slices.Sorted(maps.Keys(since)), burst) {
 		for _, service := range services {
-			l.write(Key{Service: service}, audit.Summary{From: since[service], To: now, Missing: true})
+			l.write(Key{Service: service}, &sum{Summary: audit.Summary{From: since[service], To: now, Missing: true}})
 		}
 		l.drain()
 	}
@@ -101,16 +120,21 @@ func (l *Log) Flush() {
 	l.mu.Unlock()
 	oldestFirst := slices.SortedFunc(maps.Keys(sums), func(a, b Key) int { return sums[a].To.Compare(sums[b].To) })
 	for keys := range slices.Chunk(oldestFirst, burst) {
+		queued := 0
 		for _, k := range keys {
 			l.write(k, sums[k])
+			if queued += len(sums[k].addresses.Claimed); queued >= burstAddresses {
+				l.drain()
+				queued = 0
+			}
 		}
 		l.drain()
 	}
 }
 
-func (l *Log) write(k Key, sum audit.Summary) {
+func (l *Log) write(k Key, s *sum) {
 	l.record(audit.Event{
-		Kind: audit.AccessGranted, Time: sum.To, Summary: &sum,
+		Kind: audit.AccessGranted, Time: s.To, Summary: &s.Summary, GuardAddresses: s.addresses,
 		User:           audit.User{Name: k.Account},
 		Authentication: audit.Authentication{TokenName: k.TokenName, TokenType: k.TokenType, Previous: k.Previous},
 		Origin:         audit.Origin{Type: audit.OriginLocal},

@@ -44,7 +44,7 @@ each node that may lack events, and says before which time.
 	flags.Var(&since, "since", "events from this time on: an age such as 2h, or '2026-05-04 13:00' in local time")
 	flags.Var(&until, "until", "events up to this time")
 	flags.IntVar(&limit, "limit", 100, "highest `number` of events to print")
-	output := cli.OutputFlag(flags)
+	output := cli.OutputFlag(flags).WithCSV()
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		// --token is the caller's own credential in every command, and easily taken for a filter.
 		if own := flags.Lookup("token"); own != nil && own.Changed && len(own.Value.String()) < 20 {
@@ -91,17 +91,17 @@ func printAudit(p *cli.Program, output *cli.Choice, result jetonclient.AuditResu
 	searched := slices.ContainsFunc(result.Nodes, func(n jetonclient.AuditNode) bool { return n.Status == "searched" || n.Status == "partial" })
 	t := cli.Table{Header: []string{"TIME", "NODE", "FROM", "ACTION", "EVENT", "REASON" + cli.OptionalColumn}}
 	for _, e := range result.Events {
-		from := e.Address
-		if e.Claimed != "" {
-			from = e.Claimed + " (claimed by " + e.Address + ")"
-		}
-		row := []string{time.UnixMilli(e.Time).Format(time.DateTime), e.Node, from, e.Action, e.Sentence}
+		row := []string{time.UnixMilli(e.Time).Format(time.DateTime), e.Node, eventRow(e).from(), e.Action, e.Sentence}
 		if e.Reason != "" {
 			row = append(row, e.Reason)
 		}
 		t.Rows = append(t.Rows, row)
 	}
-	if searched || output.Value == "json" {
+	if searched && output.Value == "csv" {
+		if err := writeCSV(p.Stdout, output, result.Events); err != nil {
+			return err
+		}
+	} else if searched || output.Value == "json" {
 		if err := p.Print(output, result, t.Write); err != nil {
 			return err
 		}
