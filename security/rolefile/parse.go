@@ -174,12 +174,12 @@ type segment struct {
 // split cuts the file before each line that is not indented. Comments that are not
 // indented and document markers become blank lines, so that line numbers stay correct.
 func split(text string) iter.Seq[segment] {
+	text, _ = yamltext.WithoutMarks(text)
 	return func(yield func(segment) bool) {
 		var current segment
 		number := 0
 		for line := range strings.Lines(text) {
 			number++
-			line = strings.TrimPrefix(line, "\uFEFF") // concatenated files have one each
 			switch {
 			case isBlank(line), current.line == 0 && strings.HasPrefix(strings.TrimSpace(line), "#"):
 				line = "\n"

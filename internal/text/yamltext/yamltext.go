@@ -3,6 +3,7 @@
 package yamltext
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -41,6 +42,10 @@ func parseText(text string, several bool) ([]*yaml.Node, error) {
 	if !utf8.ValidString(text) {
 		return parseNonUTF8(text, several)
 	}
+	var starts []int
+	if !json.Valid([]byte(text)) { // in JSON, a byte order mark can only be part of a string
+		text, starts = WithoutMarks(text)
+	}
 	if at := longTagPrefix.FindStringIndex(text); at != nil { // the library copies it into every tagged value
 		return nil, &SyntaxError{strings.Count(text[:at[1]], "\n") + 1, "has a %TAG directive that is too long: remove it"}
 	}
@@ -61,6 +66,9 @@ func parseText(text string, several bool) ([]*yaml.Node, error) {
 	}
 	if err != nil {
 		return nil, explain(text, err)
+	}
+	if several {
+		tops = splitFiles(tops, starts)
 	}
 	return tops, nil
 }
