@@ -8,6 +8,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/testkit"
 )
 
 // newESHome leaves the test in an empty directory. It returns an environment with ES_HOME, and
@@ -50,7 +51,7 @@ func TestAPasswordIsResetThroughESHome(t *testing.T) {
 }
 
 func TestEveryOtherConfigDirectoryWinsOverESHome(t *testing.T) {
-	env, _ := newESHome(t)
+	env, inHome := newESHome(t)
 	uses := func(dir string, o commandtest.Outcome) {
 		t.Helper()
 		o.Expect(t, exit.OK, "", "The service tokens are in ["+filepath.Join(dir, "service_tokens")+"]")
@@ -65,6 +66,12 @@ func TestEveryOtherConfigDirectoryWinsOverESHome(t *testing.T) {
 	if err := os.Mkdir("config", 0o700); err != nil {
 		t.Fatal(err)
 	}
+	testkit.WriteFile(t, "config/database.yml", "") // of an unrelated program
+	uses(inHome, commandtest.Jeton(t, env, "", "service-tokens", "list", "-v"))
+	uses("config", commandtest.Jeton(t, []string{"ES_HOME=" + other}, "", "service-tokens", "list", "-v"))
+
+	testkit.WriteFile(t, "config/service_tokens", "")
+	commandtest.Jeton(t, env, "", "service-tokens", "list").Expect(t, exit.OK, "", "--config "+inHome)
 	uses("config", commandtest.Jeton(t, env, "", "service-tokens", "list", "-v"))
 	uses("config", commandtest.CalledAs(t, "elasticsearch-service-tokens", env, "", "list", "-v"))
 }
@@ -82,4 +89,13 @@ func TestAToolWarnsOfAnESHomeWithoutJetonsSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	commandtest.Jeton(t, env, "", "service-tokens", "list").Expect(t, exit.IO, "", config)
+}
+
+func TestTheToolsWarnOfADirectoryOneLevelTooHigh(t *testing.T) {
+	_, config := newESHome(t)
+	at, tooHigh := commandtest.NewTerminal(t), " --config "+filepath.Dir(config)
+	for _, line := range []string{"service-tokens create elastic/kibana a " + cheap, "service-tokens list", "users useradd ann -p anns-password"} {
+		at.Succeeds(line+tooHigh, "WARNING", "--config "+config)
+	}
+	at.Exits(exit.Failed, "reset-password -u elastic --url "+newResetNode(t, accepted).URL+tooHigh, "WARNING", "--config "+config)
 }

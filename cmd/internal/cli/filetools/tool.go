@@ -4,6 +4,7 @@ package filetools
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,7 +13,9 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
+	"jeton/internal/text/shell"
 	"jeton/node/settings"
+	"jeton/security/userfile"
 )
 
 // packageConfigDir is the config directory of the deb and rpm packages.
@@ -23,13 +26,15 @@ const packageConfigDir = "/etc/jeton"
 //
 // `jeton users` and `jeton service-tokens` prefer an existing ./config, so that they do not
 // start to edit the files of an Elasticsearch on the same machine. For the same reason,
-// $ES_HOME/config comes last, with a warning unless it has Jeton's settings.
+// $ES_HOME/config comes last, with a warning unless it has Jeton's settings. It replaces
+// only a ./config that has none of Jeton's files.
 func findToolConfig(p *cli.Program, cmd *cobra.Command, c cli.ConfigFlags) (warnings []string) {
 	if p.IsConfigDirNamed(c) {
-		return nil
+		return wrongDirWarnings(p.ConfigDir(c))
 	}
 	byToolName := strings.HasPrefix(cmd.Root().Name(), "elasticsearch-")
-	hasLocal := cli.Exists(p.ConfigDir(c))
+	local := p.ConfigDir(c)
+	hasLocal := cli.Exists(local) && (hasJetonFiles(local) || !cli.Exists(p.ESHomeConfigDir()))
 	switch dir := p.Getenv("ES_PATH_CONF"); {
 	case dir != "" && (byToolName || cmd.Name() == "reset-password" || !hasLocal):
 		others := slices.DeleteFunc(slices.Clone(p.Environ), func(e string) bool { return strings.HasPrefix(e, "ES_PATH_CONF=") })
@@ -42,8 +47,37 @@ func findToolConfig(p *cli.Program, cmd *cobra.Command, c cli.ConfigFlags) (warn
 		if cli.Exists(dir) && !cli.Exists(filepath.Join(dir, settings.FileName)) {
 			return []string{"using " + dir + " from ES_HOME, which has no " + settings.FileName + "; if your node reads a different directory, name it with --config"}
 		}
+	case hasLocal:
+		return wrongDirWarnings(local, dir, p.ESHomeConfigDir())
 	}
-	return nil
+	return wrongDirWarnings(p.ConfigDir(c))
+}
+
+func hasJetonFiles(dir string) bool {
+	return slices.ContainsFunc([]string{settings.FileName, "service_tokens", userfile.UsersFile, userfile.RolesFile}, func(name string) bool {
+		info, err := os.Stat(filepath.Join(dir, name))
+		return err == nil && !info.IsDir()
+	})
+}
+
+// wrongDirWarnings warns if dir has no settings, and a subdirectory or an alternative looks like a node's config
+// directory. Missing settings alone prove nothing, because a node can take them from its environment.
+func wrongDirWarnings(dir string, alternatives ...string) []string {
+	hasSettings := func(dir string) bool { return dir != "" && cli.Exists(filepath.Join(dir, settings.FileName)) }
+	if hasSettings(dir) {
+		return nil
+	}
+	entries, _ := os.ReadDir(dir) // the command reports a directory that it cannot use
+	for _, entry := range entries {
+		alternatives = append(alternatives, filepath.Join(dir, entry.Name()))
+	}
+	likely := filepath.Join(dir, "config")
+	if i := slices.IndexFunc(alternatives, hasSettings); i >= 0 {
+		likely = alternatives[i]
+	} else if cli.CheckConfigDir(likely) != nil {
+		return nil
+	}
+	return []string{"using " + dir + ", which has no " + settings.FileName + ", so your node may not read it; did you mean --config " + shell.Quote(likely) + "?"}
 }
 
 // localTool is a command that edits files in a config directory. Its texts and exit codes
