@@ -258,3 +258,23 @@ func TestAnEarlierReleaseSharesTheSessions(t *testing.T) {
 		lee.Begin("whoami").Ends(1, "127.0.0.1:9200")
 	})
 }
+
+func TestEachSessionRemembersItsCA(t *testing.T) {
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		production, staging, kim := newOffice(t, 2, withTLS), newOffice(t, 1, withTLS), withoutVariables(t)
+		production.signIn(t, kim, "--url", production.url, "--cacert", production.caFile(t))
+		staging.signIn(t, kim, "--url", staging.url, "--cacert", staging.caFile(t))
+		for _, address := range []string{production.url, production.Nodes[1].URL(), staging.url} {
+			kim.Begin("whoami", "--url", address).Ends(0, "kim")
+			kim.with("JETON_URL="+address).Begin("whoami").Ends(0, "kim")
+		}
+		kim.Begin("whoami", "--url", production.url, "--cacert", staging.caFile(t)).Ends(1, "unknown authority")
+		kim.Begin("whoami", "--url", production.url, "--token", "secret").Ends(1, "unknown authority")
+		production.signIn(t, kim, "--url", production.url)
+		kim.Begin("logout", "--url", production.url).Ends(0, "Signed out")
+
+		kim.Begin("ca", "rotate", "--url", staging.url).Ends(0)
+		kim.Begin("whoami", "--url", staging.url).Ends(1, "the CA was replaced", "jeton login --url "+staging.url+" --cacert FILE", kim.stored("*.pem")[0])
+	})
+}

@@ -39,6 +39,7 @@ type Client struct {
 	emptyCredential string    // a credential's flag or variable that was given without a value
 	cas             []byte    // the content of the CA file, which may be a pipe; nil for the system's CAs
 	remembered      bool      // the addresses are those that `jeton login` has remembered
+	staleCAAdvice   string    // see Program.staleCAAdvice
 	sessionCluster  string    // see RequireCluster
 	checkedHosts    *sync.Map // the hosts that have stated sessionCluster
 }

@@ -34,6 +34,8 @@ type Place struct {
 	enrolled   bool   // see ClientFlags.Enrolled
 	urlFile    string // see Client.urlFile
 	urlFromEnv bool   // see Client.URLFromEnv
+
+	staleCAAdvice string // see Program.staleCAAdvice
 }
 
 func (at Place) String() string {
@@ -86,7 +88,7 @@ func (at Place) ClusterPortHint(err error) string {
 
 // Where returns the node that an error of c.API is about. For nil, it is the one that responded last.
 func (c *Client) Where(err error) Place {
-	at := Place{node: c.Base(), unattended: c.Unattended, remembered: c.remembered, enrolled: c.enrolled, urlFile: c.urlFile, urlFromEnv: c.URLFromEnv}
+	at := Place{node: c.Base(), unattended: c.Unattended, remembered: c.remembered, enrolled: c.enrolled, urlFile: c.urlFile, urlFromEnv: c.URLFromEnv, staleCAAdvice: c.staleCAAdvice}
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		if i := slices.IndexFunc(c.Nodes, func(u *url.URL) bool { return u.String() == failed.URL }); i >= 0 {
 			at.node = c.Nodes[i]
@@ -198,9 +200,8 @@ func (e *UntrustedError) Error() string {
 		return fmt.Sprintf("the certificate of %s is signed by an unknown authority, perhaps because this machine has missed a CA rotation: "+
 			"get a string from 'jeton token rotate --enroll', and give it to 'jeton enroll' with the same directory", e.at)
 	}
-	if e.at.remembered {
-		return fmt.Sprintf("the certificate of %s is signed by an unknown authority, perhaps because the CA was replaced since you signed in: "+
-			"get the current CA certificate from an administrator, and run: jeton login --cacert FILE", e.at)
+	if e.at.staleCAAdvice != "" {
+		return fmt.Sprintf("the certificate of %s is signed by an unknown authority, perhaps because the CA was replaced since you signed in: %s", e.at, e.at.staleCAAdvice)
 	}
 	return fmt.Sprintf("the certificate of %s is signed by an unknown authority: %s", e.at, caAdvice)
 }

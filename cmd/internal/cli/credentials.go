@@ -158,7 +158,7 @@ func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Client{HTTP: p.httpClientFor(cas), cas: cas, remembered: f.rememberedURL != "", URLFromEnv: p.urlFromEnv(f.url), flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
+	return Client{HTTP: p.httpClientFor(cas), cas: cas, staleCAAdvice: p.staleCAAdvice(f), remembered: f.rememberedURL != "", URLFromEnv: p.urlFromEnv(f.url), flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
 }
 
 func (p *Program) caFile(f ClientFlags) string {
@@ -172,7 +172,7 @@ func (p *Program) caFile(f ClientFlags) string {
 func (p *Program) trustedCAs(f ClientFlags) ([]byte, error) {
 	cas, err := readCAs(p.caFile(f))
 	if err != nil && p.caFile(f) == f.rememberedCA {
-		return nil, fmt.Errorf("%s, the CA of your sign-in, is missing or damaged; sign in again with: jeton login --cacert FILE", f.rememberedCA)
+		return nil, fmt.Errorf("%s, the CA of your sign-in, is missing or damaged; sign in again with: %s", f.rememberedCA, f.loginWithCA())
 	}
 	return cas, err
 }
@@ -214,7 +214,8 @@ func (p *Program) WithWaitingClient(f *ClientFlags, run func(ctx context.Context
 				"to sign in again, or to see why you cannot, run: %s", c.Base(), c.Command("jeton login", "")), err}
 		}
 		p.warnRefusedPassword(c.Authorization)
-		return fmt.Errorf("%w; check the credentials for %s: %s%s", err, c.Base(), p.refusedCredential(*f), mistakenCredentialFlag(cmd, *f))
+		advice := p.refusedCredential(*f) + mistakenCredentialFlag(cmd, *f) + FileTokenAdvice(strings.TrimPrefix(c.Authorization, "Bearer "))
+		return fmt.Errorf("%w; check the credentials for %s: %s", err, c.Base(), advice)
 	}
 }
 

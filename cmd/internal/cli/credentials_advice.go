@@ -8,11 +8,23 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"jeton/security/account"
 	"jeton/security/token"
 )
 
 // RefusedTokenAdvice follows a node's refusal of a token. A node does not tell an unauthenticated client the reason.
 const RefusedTokenAdvice = "may be incomplete, expired, rotated, revoked or from a different cluster, or its account may be disabled; an administrator can find out with 'jeton token inspect --value-file'"
+
+// FileTokenAdvice returns a line to append if a refused token may be a file token, or "". Only built-in
+// accounts have file tokens, and their secrets look like those of other tokens.
+func FileTokenAdvice(secret string) string {
+	bearer, parsed := token.ParseBearer(secret)
+	if _, builtIn := account.Lookup(bearer.Namespace, bearer.Service); !parsed || !builtIn {
+		return ""
+	}
+	return "\na file token, from 'jeton service-tokens', works only at nodes that have it in their own service_tokens file; " +
+		"an administrator can list those nodes with: jeton token inspect " + bearer.Account() + " --all-nodes"
+}
 
 // refusedCredential names the credential that authorization has chosen, and what may be wrong with it.
 func (p *Program) refusedCredential(f ClientFlags) string {

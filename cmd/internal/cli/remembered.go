@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/url"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -33,7 +34,7 @@ type remembered struct {
 // SignedInFlags returns the flags with the address and CA that `jeton login` has remembered, and names that
 // address on standard error. A CA from the flags or the environment takes precedence.
 //
-// It returns f unchanged if the flags or the environment give an address, if the flags give a credential, if
+// It adds no address if the flags or the environment give an address, if the flags give a credential, if
 // there is a session for the default address, or if no session is stored for the remembered one. It ignores
 // credentials in the environment, so the caller must send nothing but the session to that address.
 func (p *Program) SignedInFlags(f ClientFlags) ClientFlags {
@@ -42,6 +43,7 @@ func (p *Program) SignedInFlags(f ClientFlags) ClientFlags {
 		p.Notef("warning: %v; sign in again with: jeton login --url URL", err)
 	}
 	if r.URL == "" {
+		f.rememberedCA = p.sessionCA(f)
 		return f
 	}
 	f.rememberedURL = r.URL
@@ -50,6 +52,40 @@ func (p *Program) SignedInFlags(f ClientFlags) ClientFlags {
 	}
 	p.Notef("using %s, from jeton login", r.URL)
 	return f
+}
+
+// sessionCA returns the CA file of the session for the addresses that the user gave, or "". A command with
+// its own credential must not depend on who has signed in.
+func (p *Program) sessionCA(f ClientFlags) string {
+	nodes, err := p.nodes(f)
+	if err != nil || f.givesCredential() {
+		return ""
+	}
+	if s, _ := p.storedSession(&Client{Nodes: nodes}); s.Token == "" { // UseSession reports the error
+		return ""
+	}
+	for _, session := range p.sessionFiles(nodes) { // an earlier release stored the CA only for the first address
+		if file := caFileBeside(session); Exists(file) {
+			return file
+		}
+	}
+	return ""
+}
+
+// staleCAAdvice says how to replace the CA that a sign-in has chosen. It is "" if no sign-in applies.
+func (p *Program) staleCAAdvice(f ClientFlags) string {
+	advice := "get the current CA certificate from an administrator, and run: " + f.loginWithCA()
+	switch {
+	case f.rememberedURL != "":
+		return advice
+	case f.rememberedCA != "" && p.caFile(f) == f.rememberedCA:
+		return advice + "\nto trust the system's CAs instead, delete " + f.rememberedCA + " and sign in again"
+	}
+	return ""
+}
+
+func (f ClientFlags) loginWithCA() string {
+	return "jeton login " + ClientFlags{url: f.url, caCert: "FILE"}.Words()
 }
 
 // RememberedAddresses returns the addresses that SignedInFlags would fill in, and prints nothing.
@@ -131,8 +167,8 @@ func (p *Program) remember(c *Client) error {
 		return nil
 	}
 	r := remembered{URL: strings.Join(addressesOf(c.Nodes), ","), PrivateCA: c.cas != nil}
-	if r.PrivateCA {
-		if err := localfile.Write(p.rememberedCAFile(c.Nodes), certificatesIn(c.cas)); err != nil {
+	for _, session := range p.sessionFiles(c.Nodes) {
+		if err := storeCA(caFileBeside(session), c.cas); err != nil {
 			return err
 		}
 	}
@@ -142,6 +178,17 @@ func (p *Program) remember(c *Client) error {
 	}
 	if Exists(local) {
 		p.Notef("warning: commands without an address still use your sign-in to %s; end it with 'jeton logout', or delete %s if that cluster is gone", defaultURL, local)
+	}
+	return nil
+}
+
+// storeCA replaces the CA of an earlier sign-in. nil stands for the system's CAs.
+func storeCA(path string, cas []byte) error {
+	switch {
+	case cas != nil:
+		return localfile.Write(path, certificatesIn(cas))
+	case Exists(path):
+		return os.Remove(path)
 	}
 	return nil
 }

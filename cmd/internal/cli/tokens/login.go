@@ -168,6 +168,7 @@ func login(ctx context.Context, p *cli.Program, account string, o loginOptions) 
 		return none, err
 	}
 	l := jetonclient.Login{Account: account, Roles: append(o.roles, strings.Fields(o.scope)...), Audience: o.audience, Service: o.service}
+	advice := cli.RefusedTokenAdvice
 	if o.cluster.TokenFile != "" {
 		token, err := p.ReadToken(o.cluster.TokenFile)
 		if err = cmp.Or(err, cli.CheckNotEnrollment(token)); err != nil {
@@ -179,6 +180,7 @@ func login(ctx context.Context, p *cli.Program, account string, o loginOptions) 
 			return none, cli.UsageErrorf("the token does not name its account, as is usual for an imported key: jeton login ACCOUNT --token-file FILE")
 		}
 		l.Account, l.Token = account, jetonclient.Static(token)
+		advice += cli.FileTokenAdvice(token)
 	} else {
 		jwt, err := workloadJWT(ctx, p, c, o)
 		if err = cmp.Or(err, cli.CheckNotEnrollment(jwt)); err != nil {
@@ -194,7 +196,7 @@ func login(ctx context.Context, p *cli.Program, account string, o loginOptions) 
 	case errors.Is(err, jetonclient.ErrUnauthenticated) && l.JWT != nil:
 		return none, fmt.Errorf("cannot log in as %s: %w; an administrator can compare the JWT with the account's trusts, with 'jeton trust explain'", account, err)
 	case errors.Is(err, jetonclient.ErrUnauthenticated):
-		return none, fmt.Errorf("cannot log in as %s: %w; the token %s", account, err, cli.RefusedTokenAdvice)
+		return none, fmt.Errorf("cannot log in as %s: %w; the token %s", account, err, advice)
 	case err != nil:
 		return none, fmt.Errorf("cannot log in as %s: %w", account, err)
 	}
