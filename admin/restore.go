@@ -77,7 +77,7 @@ func (s *Service) RestoreBackup(ctx context.Context, who security.Identity, r Re
 		r.ID = rand.Text()
 	}
 	if len(r.ID) > maxRestoreID || !token.ValidName(r.ID) {
-		return RestoreReport{}, &security.ArgumentError{Reason: "the restore's [id] must be a name of at most 64 letters, digits, dashes and underscores"}
+		return RestoreReport{}, &security.ArgumentError{Reason: "the restore's [id] must be a name of at most 64 ASCII letters, digits, dashes and underscores"}
 	}
 	if err := CheckBackupSize(r.Size); err != nil {
 		return RestoreReport{}, err

@@ -135,7 +135,7 @@ func (g genericStore) checkName(name resource.Name) (faults []string) {
 	}
 	for _, part := range name {
 		if !token.ValidName(part) {
-			faults = append(faults, fmt.Sprintf("the name of the %s must have 1 to 256 letters, digits, hyphens or underscores, and must not begin with an underscore", g.kind.Noun()))
+			faults = append(faults, fmt.Sprintf("the name of the %s must have 1 to 256 ASCII letters, digits, hyphens or underscores, and must not begin with an underscore", g.kind.Noun()))
 		}
 	}
 	return faults

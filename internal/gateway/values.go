@@ -152,7 +152,7 @@ func (o Options) check(k kind) (v values, err error) {
 		v.CAFile, v.NodeName = cmp.Or(o.CAFile, k.dir+"/jeton-ca.crt"), cmp.Or(o.NodeName, SharedName)
 	}
 	v.LuaFile = cmp.Or(o.LuaFile, k.dir+"/jeton.lua")
-	const file = "an absolute path of letters, digits and . _ - + @"
+	const file = "an absolute path of ASCII letters, digits and . _ - + @"
 	for _, c := range []struct {
 		flag, value string
 		valid       *regexp.Regexp
@@ -163,7 +163,7 @@ func (o Options) check(k kind) (v values, err error) {
 		{"--ca-file", o.CAFile, filePath, file},
 		{"--lua-file", o.LuaFile, filePath, file},
 		{"--certificate", o.Certificate, filePath, file},
-		{"--token-header", o.TokenHeader, headerName, "a header name of letters, digits and dashes, such as X-API-Key"},
+		{"--token-header", o.TokenHeader, headerName, "a header name of ASCII letters, digits and dashes, such as X-API-Key"},
 	} {
 		if c.value != "" && !c.valid.MatchString(c.value) {
 			return v, fmt.Errorf("%s %q must be %s", c.flag, c.value, c.want)
@@ -294,7 +294,7 @@ func publicPattern(paths []string) (string, error) {
 	for _, path := range paths {
 		trimmed := strings.TrimSuffix(path, "/")
 		if !publicPath.MatchString(trimmed) {
-			return "", fmt.Errorf("--public %q must be a path such as /healthz, of letters, digits and . _ - ~ @ + = : (everything below it is public too)", path)
+			return "", fmt.Errorf("--public %q must be a path such as /healthz, of ASCII letters, digits and . _ - ~ @ + = : (everything below it is public too)", path)
 		}
 		quoted = append(quoted, regexp.QuoteMeta(trimmed))
 	}

@@ -126,7 +126,10 @@ func checkServicePart(faults []string, what, name string) []string {
 		return append(faults, fmt.Sprintf("%s may not be more than %d characters long, but [%s] is %d",
 			what, maxServicePart, clip(name), length))
 	case bad || name[0] == '-' || name[0] == '_':
-		return append(faults, what+" ["+name+"] must begin with a letter or digit and may contain only letters, digits, hyphens (-) and underscores (_)")
+		faults = append(faults, what+" ["+name+"] must begin with a letter or digit and may contain only letters, digits, hyphens (-) and underscores (_)")
+		if length < len(name) { // a character has several bytes
+			faults[len(faults)-1] += ", all in ASCII (A-Z, a-z, 0-9)"
+		}
 	}
 	return faults
 }

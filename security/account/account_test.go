@@ -135,7 +135,7 @@ func TestTheNameOfAUserManagedAccountIsChecked(t *testing.T) {
 		"/":              {"service account namespace is missing", "service account service name is missing"},
 		"my*team/_x":     {"service account namespace [my*team]" + rule, "service account service name [_x]" + rule},
 		"apps/a.b":       {"service account service name [a.b]" + rule},
-		long + "/\u00e9": {"service account namespace may not be more than 128 characters long, but [" + long + "] is 129", "service account service name [\u00e9]" + rule},
+		long + "/\u00e9": {"service account namespace may not be more than 128 characters long, but [" + long + "] is 129", "service account service name [\u00e9]" + rule + ", all in ASCII (A-Z, a-z, 0-9)"},
 	} {
 		namespace, service, _ := strings.Cut(name, "/")
 		if got := account.CheckServiceName(namespace, service); !slices.Equal(got, want) {

@@ -310,7 +310,7 @@ func (k Key) CheckNames() error {
 	case namespace == "" || service == "" || strings.Contains(service, "/") || beginsLikeComment(namespace):
 		return errors.New("the account must have the form NAMESPACE/SERVICE")
 	case !token.ValidName(k.Name):
-		return errors.New("the name must have 1 to 256 letters, digits, - and _, and must not begin with _")
+		return errors.New("the name must have 1 to 256 ASCII letters, digits, - and _, and must not begin with _")
 	case k.IsValue(k.Name):
 		return errors.New("the name must not be a key or a token, because names are listed and logged")
 	}

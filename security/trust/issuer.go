@@ -80,7 +80,7 @@ func (i Issuer) CheckForm(name string) (faults []string) { return i.Check(name) 
 
 func checkName(of, name string) error {
 	if !token.ValidName(name) || token.Redact(name) != name {
-		return errors.New("the name of " + of + " must have 1 to 256 letters, digits, hyphens or underscores, and must not begin with an underscore or have the form of a token")
+		return errors.New("the name of " + of + " must have 1 to 256 ASCII letters, digits, hyphens or underscores, and must not begin with an underscore or have the form of a token")
 	}
 	return nil
 }
