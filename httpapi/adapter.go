@@ -131,6 +131,7 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 			}
 		}
 		r.calling = true
+		r.warnOfIgnoredConditions()
 		a, err := rt.handler(s, ctx, r)
 		if err = s.streamFault(r, err); err != nil {
 			return err

@@ -2,10 +2,8 @@ package httpapi
 
 import (
 	"context"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"maps"
 	"net/url"
 	"strconv"
 	"strings"
@@ -16,38 +14,6 @@ import (
 	"jeton/security"
 	"jeton/security/account"
 )
-
-// withConditions returns the parameters of a conditional route. The conditions are parameters and
-// not headers, because a node of an earlier release would ignore a header and make the change.
-func withConditions(others params) params {
-	all := params{"if_match": entityTag, "if_none_match": oneOf("*")}
-	maps.Copy(all, others)
-	return all
-}
-
-func entityTag(name, value string) error {
-	if _, err := hex.DecodeString(value); value == "" || err != nil && value != "*" {
-		return illegalArgument("[%s] must be an [etag] of GET %s, or *", name, configPath)
-	}
-	return nil
-}
-
-// conditional passes the conditions of a request on to the change that its handler makes.
-func conditional(next handler) handler {
-	return func(s *server, ctx context.Context, r *request) (answer, error) {
-		etag, match := r.params["if_match"]
-		_, absent := r.params["if_none_match"]
-		switch {
-		case match && absent:
-			return answer{}, illegalArgument("[if_match] and [if_none_match] exclude each other")
-		case match:
-			ctx = security.IfMatch(ctx, etag)
-		case absent:
-			ctx = security.IfAbsent(ctx)
-		}
-		return next(s, ctx, r)
-	}
-}
 
 func (s *server) config(ctx context.Context, r *request) (answer, error) {
 	name := r.params["name"]

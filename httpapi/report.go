@@ -3,6 +3,8 @@ package httpapi
 import (
 	"fmt"
 	"net/http"
+	"slices"
+	"strings"
 
 	"github.com/labstack/echo/v4"
 
@@ -32,11 +34,18 @@ func setReportHeaders(response *echo.Response, r *request, report *security.Repo
 	if pending := report.Pending(); pending != "" {
 		response.Header().Set(pendingHeader, pending)
 	}
-	if warning := report.Warning(); warning != "" {
-		response.Header().Set(warningHeader, warning)
+	if r.warn(report.Warning()); len(r.warnings) > 0 {
+		response.Header().Set(warningHeader, strings.Join(r.warnings, ". "))
 	}
 	if len(r.changeCodes) > 0 && response.Status == http.StatusOK {
 		response.Header().Set(errorHeader, r.changeCodes.Encode())
+	}
+}
+
+// warn adds a sentence to the response's warning header. It ignores "".
+func (r *request) warn(warning string) {
+	if warning != "" && !slices.Contains(r.warnings, warning) {
+		r.warnings = append(r.warnings, warning)
 	}
 }
 

@@ -25,6 +25,7 @@ type request struct {
 	id       string // X-Request-Id
 	opaqueID string // X-Opaque-Id
 	params   map[string]string
+	header   http.Header
 	media    media
 	pretty   bool
 	filter   filterPath
@@ -58,12 +59,13 @@ type request struct {
 	turnDone func()        // nil before takeTurn
 
 	changeCodes url.Values // the codes of the changes that checkChanges refused, by index
+	warnings    []string   // see warn
 }
 
 // decode reads everything that depends on neither the route nor the body. It keeps what it
 // could read even with an error.
 func (r *request) decode(hr *http.Request) error {
-	r.uri = hr.RequestURI
+	r.uri, r.header = hr.RequestURI, hr.Header
 	r.path, _, _ = strings.Cut(r.uri, "?")
 	if len(hr.RequestURI) > maxURI {
 		return lineTooLong()

@@ -159,6 +159,11 @@ func IsList(name string) bool {
 	return slices.ContainsFunc(table, func(s row) bool { return s.name == name && s.kind == listSetting })
 }
 
+// IsDuration reports whether the value of the setting is a duration.
+func IsDuration(name string) bool {
+	return slices.ContainsFunc(table, func(s row) bool { return s.name == name && s.kind == timeSetting })
+}
+
 // defaults are the default values.
 var defaults = func() (k stored) {
 	for _, s := range table {

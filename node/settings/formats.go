@@ -6,6 +6,7 @@ import (
 	"math"
 	"net"
 	"net/netip"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -22,14 +23,15 @@ import (
 // format says how a setting is written: parse stores the text in its field and reports whether
 // it is valid; allowed describes valid texts.
 type format struct {
-	allowed string
-	parse   func(text string) bool
-	secret  bool // errors must not quote the text
+	allowed  string
+	parse    func(text string) bool
+	secret   bool // errors must not quote the text
+	duration bool
 }
 
 // into makes a format from a function that parses a text.
 func into[T any](field *T, allowed string, read func(string) (T, bool)) format {
-	return format{allowed: allowed, parse: func(text string) bool {
+	return format{allowed: allowed, duration: reflect.TypeFor[T]() == reflect.TypeFor[time.Duration](), parse: func(text string) bool {
 		v, ok := read(text)
 		if ok {
 			*field = v

@@ -52,7 +52,10 @@ type Program struct {
 func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.SetUsageTemplate(usageTemplate)
-	root.PersistentPreRun = func(*cobra.Command, []string) { p.parsed = true }
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		p.parsed = true
+		return p.checkDurationFlags(cmd)
+	}
 	p.args = args
 	words := []string{}
 	for _, word := range args {

@@ -67,3 +67,17 @@ func Parse(name, text string) (time.Duration, error) {
 	return 0, fmt.Errorf("failed to parse setting [%s] with value [%s] as a time value: "+
 		"a whole number with one of the units [nanos, micros, ms, s, m, h, d] is needed, as in [30s]", name, text)
 }
+
+// MinutesWarning returns a warning if a duration has the unit M, which people write for months, or else "".
+// where names the flag, setting or field.
+func MinutesWarning(where, text string) string {
+	digits, capital := strings.CutSuffix(text, "M")
+	if !capital {
+		return ""
+	}
+	n, err := strconv.ParseInt(digits, 10, 32)
+	if err != nil || n <= 0 {
+		return ""
+	}
+	return fmt.Sprintf("[%dM] in %s means minutes, not months: write %[1]dm for minutes, or give months in days, as in %[3]dd", n, where, 30*n)
+}

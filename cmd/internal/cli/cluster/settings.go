@@ -13,6 +13,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/internal/clustersettings"
 	"jeton/internal/errcode"
 	"jeton/node/settings"
 )
@@ -74,7 +75,7 @@ The settings of one node are in its jeton.yml instead.`,
 	}
 	output := cli.OutputFlag(cmd.Flags())
 	values := map[string]string{}
-	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
+	cmd.PreRunE = func(_ *cobra.Command, args []string) (err error) {
 		for i, arg := range args {
 			name, value, ok := strings.Cut(arg, "=")
 			if !ok || name == "" {
@@ -82,6 +83,11 @@ The settings of one node are in its jeton.yml instead.`,
 			}
 			if _, twice := values[name]; twice {
 				return cli.UsageErrorf("argument %d repeats a setting; name it once, and separate the values of a list by commas", i+1)
+			}
+			if clustersettings.IsDuration(name) {
+				if value, err = p.CheckMinutes(cmd, name, value); err != nil {
+					return err
+				}
 			}
 			values[name] = value
 		}
