@@ -73,7 +73,7 @@ components:
     Name: {name: name, in: path, required: true, description: The record's name., schema: {type: string}}
     Names: {name: name, in: path, required: true, description: "One name, or several with commas between them.", schema: {type: string}}
     Refresh: {name: refresh, in: query, description: "Has no effect: an acknowledged change is visible at every node.", schema: {type: string, enum: ["true", "false", wait_for]}}
-    IfMatch: {name: if_match, in: query, description: "An `etag` of `GET /_jeton/config`, or `*` for any. If the record does not have it, the response is a 412.", schema: {type: string}}
+    IfMatch: {name: if_match, in: query, description: "An `etag` of `GET /_jeton/config`, or `*` for any. If the record does not have it, the response is a 412. The header `If-Match` works too.", schema: {type: string}}
     IfNoneMatch: {name: if_none_match, in: query, description: "With `*`, the response is a 412 if the record exists.", schema: {type: string, pattern: '^\*$'}}
     TokenMatch: {name: match, in: query, description: "Lists only the tokens of this namespace or account, or the token `NAMESPACE/SERVICE/NAME`. `*` matches any characters.", schema: {type: string}}
     UnusedFor: {name: unused_for, in: query, description: Lists only what has not been used for this time., schema: {$ref: Duration}}

@@ -50,7 +50,7 @@ var rules = []rule{
 		ours:    []string{"cmd/internal/cli"},
 		foreign: []string{"golang.org/x/sys"},
 	},
-	commands("cluster", "cmd/internal/cli/fleet", "internal/integrity", "node", "node/settings"),
+	commands("cluster", "internal/clustersettings", "cmd/internal/cli/fleet", "internal/integrity", "node", "node/settings"),
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
 	commands("fleet", "internal/text/wildcard"),
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/text/wildcard"),
@@ -82,7 +82,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "node/settings",
-		ours:    []string{"internal/system/dnscache", "internal/text/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/system/localfile", "internal/text/levenshtein", "internal/oidc", "internal/text/shell", "internal/text/timevalue", "internal/text/yamltext"},
+		ours:    []string{"internal/system/dnscache", "internal/text/bytesize", "internal/text/timevalue", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/system/localfile", "internal/text/levenshtein", "internal/oidc", "internal/text/shell", "internal/text/timevalue", "internal/text/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -346,7 +346,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cmd/internal/apply",
-		ours:    []string{"internal/servicelint", "internal/text/spelling", "security/service", "client", "internal/resource", "security/rolefile", "security/trust", "internal/text/levenshtein", "internal/system/localfile", "internal/text/yamltext"},
+		ours:    []string{"internal/servicelint", "internal/text/spelling", "internal/text/timevalue", "security/service", "client", "internal/resource", "security/rolefile", "security/trust", "internal/text/levenshtein", "internal/system/localfile", "internal/text/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -452,7 +452,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/servicelint",
-		ours: []string{"internal/text/spelling", "security/service"},
+		ours: []string{"internal/text/spelling", "internal/text/timevalue", "security/service"},
 	},
 	{
 		pkg: "internal/system/logthrottle",
