@@ -84,7 +84,7 @@ func (s Service) checkCredential() (faults []string) {
 	case strings.EqualFold(s.TokenHeader, "Authorization"):
 		faults = append(faults, "[token_header] cannot be Authorization; leave the key out, and callers can use that header")
 	case s.TokenHeader != "" && !headers.CanHoldToken(s.TokenHeader):
-		faults = append(faults, "[token_header] must be one header name of at most 46 letters, digits and hyphens that HTTP, proxies and Jeton do not use, such as X-API-Key")
+		faults = append(faults, "[token_header] must be one header name of at most 46 ASCII letters, digits and hyphens that HTTP, proxies and Jeton do not use, such as X-API-Key")
 	}
 	if s.Challenge != "" && s.Challenge != "basic" {
 		faults = append(faults, "[challenge] must be basic; leave the key out for Bearer")
