@@ -19,6 +19,9 @@ func (r *Rehearsal) verdictOn(ctx context.Context, c *change, before *fsm.State)
 	if err != nil {
 		return Verdict{Err: err}
 	}
+	if c.kind == resource.Accounts && c.settings == nil {
+		r.addRemainingRules(&impact, c.name.String())
+	}
 	return Verdict{
 		Denied: r.denied, Completed: c.completed,
 		Warnings: append(c.warnings, impact.Warnings...), Losses: impact.Losses, CutsOffRecentCaller: impact.Recent,
@@ -56,6 +59,18 @@ func (r *Rehearsal) impactOf(ctx context.Context, c *change, before *fsm.State) 
 		return r.calls.AccountChange(was, is, r.s.policiesIn(r.state)), nil
 	}
 	return calls.Impact{}, nil
+}
+
+// addRemainingRules names the rules that admit a deleted account, or would if it were enabled. It reads the actual
+// account, because a plan can rehearse roles that the caller may not give, and must not reveal what those may call.
+func (r *Rehearsal) addRemainingRules(impact *calls.Impact, principal string) {
+	a, exists := r.actual.ServiceAccount(principal)
+	if !exists || !r.who.MayOn(account.ActionGetServiceAccounts, principal) {
+		return
+	}
+	who := service.Caller{Account: principal, Roles: r.s.directory.withRoles(r.actual, Identity{Roles: a.Roles}).existingRoles()}
+	budgetOf := func(name string) string { return r.s.budgetOf(r.actual, name) }
+	calls.Report{State: r.state, Now: r.s.now()}.AddRemainingRules(impact, who, r.s.policiesIn(r.state), budgetOf, r.searched)
 }
 
 // losesOldKeys reports whether a change stops keys from reaching a service. A new service that is observed

@@ -22,6 +22,8 @@ type Rehearsal struct {
 	s        *Service
 	who      Identity
 	state    *fsm.State
+	actual   *fsm.State // without the rehearsed changes
+	searched calls.Searched
 	verdicts map[resource.Ref]Verdict // of the puts so far
 	denied   error                    // of the change in progress
 	bounded  budget.Change            // of the change in progress
@@ -65,7 +67,7 @@ func (s *Service) Rehearse(ctx context.Context, who Identity) (*Rehearsal, error
 		return nil, err
 	}
 	return &Rehearsal{
-		s: s, who: who.reloadedIn(state), state: state,
+		s: s, who: who.reloadedIn(state), state: state, actual: state, searched: calls.Searched{},
 		verdicts: map[resource.Ref]Verdict{}, gathered: map[string]calls.Report{}, examined: map[resource.Ref]bool{},
 	}, nil
 }

@@ -30,25 +30,39 @@ func (r Report) Account(who service.Caller, enabled bool, policies Policies, bud
 			all.Calls = append(all.Calls, c)
 		}
 	}
+	if enabled {
+		all.MayCall, _ = r.grants(who, policies, budgetOf, view)
+	}
+	all.Truncated = slices.DeleteFunc(slices.Sorted(maps.Keys(view.used)), func(budget string) bool { return !view.full(budget) })
+	return all
+}
+
+// grants returns the unexpired rules that admit the caller, as far as the view has room for them.
+func (r Report) grants(who service.Caller, policies Policies, budgetOf func(name string) string, view viewSize) (grants []service.Grant, complete bool) {
+	grants, complete = []service.Grant{}, true
+	fits := func(budget string, size int) bool {
+		hasRoom := view.add(budget, size)
+		complete = complete && hasRoom
+		return hasRoom
+	}
 	search := searchFor(who)
 	for record := range r.State.Records(fsm.ServiceKind) {
-		if !enabled || !mayName(record, who) {
+		if !mayName(record, who) {
 			continue
 		}
 		budget := budgetOf(record.Name)
-		if !view.add(budget, len(record.Fields.JSON)/searchedPerByte) || !search(record) {
+		if !fits(budget, len(record.Fields.JSON)/searchedPerByte) || !search(record) {
 			continue
 		}
 		rules := policies(record.Name).At(r.Now).Naming(who)
 		for _, name := range slices.Sorted(maps.Keys(rules)) {
 			grant := service.Grant{Service: record.Name, Rule: name, Methods: rules[name].Methods, Paths: rules[name].Paths, Expires: rules[name].Expires}
-			if view.add(budget, sizeOf(grant)) {
-				all.MayCall = append(all.MayCall, grant)
+			if fits(budget, sizeOf(grant)) {
+				grants = append(grants, grant)
 			}
 		}
 	}
-	all.Truncated = slices.DeleteFunc(slices.Sorted(maps.Keys(view.used)), func(budget string) bool { return !view.full(budget) })
-	return all
+	return grants, complete
 }
 
 // viewSize counts the bytes of an account's view for each budget.
