@@ -38,6 +38,8 @@ type Config struct {
 	Logger   *slog.Logger
 	Now      func() time.Time
 	Provider *oidc.Provider // nil: there are only local users
+	// ClusterName returns the name that pages show after signing in. It may be nil.
+	ClusterName func() string
 }
 
 type console struct {

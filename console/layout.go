@@ -62,6 +62,14 @@ func (l layout) Nav() (m menu) {
 	return m
 }
 
+// Cluster returns the cluster's name, or "" unless the caller has signed in.
+func (l layout) Cluster() string {
+	if l.Who == nil || l.c.ClusterName == nil {
+		return ""
+	}
+	return l.c.ClusterName()
+}
+
 // Caller returns the name of the signed-in caller, without a person's ID.
 func (l layout) Caller() string {
 	if l.Who.Realm.Name == person.Realm {
