@@ -22,6 +22,7 @@ func TestAMachineIsEnrolledInTheBrowserAndAppearsInTheFleet(t *testing.T) {
 	}
 	b.fill("create-token", "token", "web1\r")
 	b.sees("jeton enroll DIRECTORY")
+	b.sees("can renew itself forever")
 	b.check("enrollment-string")
 	text, err := chromedp.Run(b.ctx, chromedp.Text(chromedp.CSS("#secret")))
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -72,7 +73,7 @@ func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []strin
 	if cmd == root && !root.Flags().Parsed() {
 		_ = root.ParseFlags(words) // cobra has refused the first word, and the advice needs the next one too
 	}
-	if asked, _ := cmd.Flags().GetBool("help"); asked && err == nil && cmd.Flags().NArg() > 0 {
+	if asked, _ := cmd.Flags().GetBool("help"); asked && err == nil && takesAnotherName(cmd) {
 		p.Notef("jeton: this is only the help, and nothing was done; put -- before a name that begins with a dash")
 	}
 	if err == nil && help.err != nil {
@@ -82,6 +83,12 @@ func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []strin
 	p.pending.warn(p)
 	p.CloseLog()
 	return code
+}
+
+// takesAnotherName reports whether the help flag may have been meant as a name, as in 'jeton token revoke apps/ci -h'.
+func takesAnotherName(cmd *cobra.Command) bool {
+	args := cmd.Flags().Args()
+	return len(args) > 0 && strings.HasSuffix(strings.TrimSuffix(cmd.Use, "]"), "NAME") && cmd.ValidateArgs(append(slices.Clip(args), "-h")) == nil
 }
 
 // Exit ends the process, with the code of Execute or by the signal of an ExitError.

@@ -76,7 +76,7 @@ one machine makes the secret itself.`,
 		if err != nil {
 			return cli.MissingOr(ctx, err, c.Account, args[0])
 		}
-		warnRenewsPastDate(p, expires, token)
+		noteRenewsForever(p, expires, token)
 		defer p.WarnDisabled(ctx, c, args[0]) // the secret must not wait for another request
 		return printToken(p, c, output, "created", args[0], token)
 	}))
@@ -91,11 +91,15 @@ func lifetime(expires cli.APITime) (time.Duration, error) {
 	return expires.Duration(), nil
 }
 
-// warnRenewsPastDate corrects the belief that a date in --expires ends a renewable token.
-func warnRenewsPastDate(p *cli.Program, expires cli.APITime, token jetonclient.IssuedToken) {
-	if _, err := cli.ParseDate(string(expires)); err == nil && token.Renewable {
+// noteRenewsForever corrects the belief that --expires ends a renewable token.
+func noteRenewsForever(p *cli.Program, expires cli.APITime, token jetonclient.IssuedToken) {
+	if expires == "" || !token.Renewable {
+		return
+	}
+	if _, err := cli.ParseDate(string(expires)); err == nil {
 		p.Notef("warning: the token is renewable, so it can outlive %s, and each secret lasts %.1f hours; revoke it if access must end then, or rotate it with a duration in --expires", expires, expires.Duration().Hours())
 	}
+	p.Notef("note: --expires limits each secret, and the token can renew itself forever; if access must end, give the service's --rule an expiry, such as expires=4h")
 }
 
 // tokenRoles resolves --role, and warns about roles that the token will not have for now.
@@ -172,7 +176,7 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 		case err != nil:
 			return err
 		}
-		warnRenewsPastDate(p, expires, token)
+		noteRenewsForever(p, expires, token)
 		if err := printToken(p, c, output, "rotated", args[0], token); err != nil {
 			return err
 		}
