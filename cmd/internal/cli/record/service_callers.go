@@ -51,7 +51,9 @@ func serviceCallersCommand(g *group) *cobra.Command {
 it lists the callers of all matching services that you may see.
 
     jeton service callers shop/orders
-    jeton service callers '*/*' -o csv > review.csv`
+    jeton service callers '*/*' -o csv > callers.csv
+
+For an access review, use 'jeton service rules', which lists who may call.`
 	output = cli.OutputFlag(cmd.Flags()).WithCSV()
 	return cmd
 }

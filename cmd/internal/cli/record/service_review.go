@@ -8,13 +8,12 @@ import (
 	"strconv"
 	"sync"
 
-	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/text/wildcard"
 	"jeton/security/service"
 )
 
-// reviewedCalls is a row of an access review. It says by itself whether the rows of its service are complete,
+// reviewedCalls is a row of service callers. It says by itself whether the rows of its service are complete,
 // because a file outlives the warnings of its command.
 type reviewedCalls struct {
 	service.Calls
@@ -39,27 +38,47 @@ func (c reviewedCalls) row() []string {
 
 // reviewCallers lists the callers of all services that match a pattern.
 func reviewCallers(ctx context.Context, g *group, c *cli.Client, output *cli.Choice, pattern string) error {
+	rowsOf := func(name string, _ struct{}, all service.Callers) (rows []reviewedCalls) {
+		for _, calls := range all.Callers {
+			calls.Service = name
+			rows = append(rows, reviewedCalls{calls, all.Mode, all.Coverage})
+		}
+		return rows
+	}
+	header := append([]string{"SERVICE"}, callsTable("CALLER", callerName, nil).Header...)
+	return review[struct{}, reviewedCalls]{key: "callers", header: header, rowsOf: rowsOf, cells: reviewedCalls.row}.print(ctx, g, c, output, pattern)
+}
+
+// review is a list whose rows follow from the settings and the calls of services.
+type review[Settings service.Service | struct{}, Row cli.CSVRow] struct {
+	key    string // of the list in JSON
+	header []string
+	rowsOf func(name string, settings Settings, calls service.Callers) []Row
+	cells  func(Row) []string // of the table
+}
+
+// print lists the rows of all services that match a pattern, and warns if their counts are incomplete.
+func (r review[Settings, Row]) print(ctx context.Context, g *group, c *cli.Client, output *cli.Choice, pattern string) error {
 	var names []string
-	err := each(ctx, c, g.kind, jetonclient.Filter{}, func(s shown[struct{}]) error {
+	settings := map[string]Settings{}
+	err := eachSelected(ctx, c, g.kind, cli.Selection(pattern), func(s shown[Settings]) error {
 		if wildcard.Match(pattern, s.Name) {
-			names = append(names, s.Name)
+			names, settings[s.Name] = append(names, s.Name), s.value
 		}
 		return nil
 	})
 	if err != nil || names == nil {
 		return cmp.Or(err, unlisted(c, g.kind, pattern))
 	}
-	header := append([]string{"SERVICE"}, callsTable("CALLER", callerName, nil).Header...)
-	list := cli.NewListing(g.p.Stdout, output, "callers", header, reviewedCalls.row)
+	list := cli.NewListing(g.p.Stdout, output, r.key, r.header, r.cells)
 	var incomplete []string
 	var example service.Coverage
 	err = eachCallers(ctx, c, names, func(name string, all service.Callers) (err error) {
 		if !all.Complete {
 			incomplete, example = append(incomplete, name), all.Coverage
 		}
-		for _, calls := range all.Callers {
-			calls.Service = name
-			err = cmp.Or(err, list.Add(reviewedCalls{calls, all.Mode, all.Coverage}))
+		for _, row := range r.rowsOf(name, settings[name], all) {
+			err = cmp.Or(err, list.Add(row))
 		}
 		return err
 	})
