@@ -50,7 +50,7 @@ func TestEveryAcceptedNameWorksAndTouchesNothingElse(t *testing.T) {
 			o.FollowAdvice(o.Jeton("user", "disable", "--", name).Stderr)
 			o.Must("user", "disable", "--", name)
 			o.Jeton("user", "create", "--", name).Expect(t, exit.Failed, "", "already exists")
-			o.Jeton("user", "create", "--replace", "--role", name, "--role", "viewer,kim", "--", name).Expect(t, exit.OK, name+" was replaced\n", "the built-in role viewer")
+			o.Jeton("user", "create", "--replace", "--role", name, "--role", "viewer,kim", "--", name).Expect(t, exit.OK, name+" was merged with its previous settings\n", "the built-in role viewer")
 			o.Must("user", "password", "--", name)
 			if u := userNamed(o, name); u.Enabled || !slices.Equal(u.Roles, []string{name, "viewer", "kim"}) {
 				t.Errorf("user %s is %+v", name, u)

@@ -130,7 +130,7 @@ func TestEarlierSpellingsKeepWorking(t *testing.T) {
 		w.Prints(w.Do("token renew --token-file", file), exit.OK, "is not due")
 
 		w.Must("service", "create", "shop/orders", "--url", "https://one.example")
-		w.Prints(w.Do("service create shop/orders --replace --description orders"), exit.OK, "was replaced")
+		w.Prints(w.Do("service create shop/orders --replace --description orders"), exit.OK, "was merged with its previous settings")
 		w.Prints(w.Do("service show shop/orders -o table"), exit.OK, "https://one.example")
 		// Taken for a node's address, this --url would be sent the password.
 		w.Must("service", "update", "shop/orders", "--url", "https://two.example")

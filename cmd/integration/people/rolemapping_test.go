@@ -44,7 +44,7 @@ func mappingsFromFlags(t *testing.T, admin commandtest.Operator) {
 	admin.Exits(exit.OK, "role-mapping create platform --group R&D --role superuser", "created")
 	admin.Exits(exit.OK, "role-mapping list", "platform", "superuser", `{"field":{"groups":["R&D"]}}`)
 	admin.Exits(exit.Failed, "role-mapping create platform --group other --role viewer", "role mapping platform already exists")
-	admin.Exits(exit.OK, "role-mapping create platform --replace --enabled=false", "replaced")
+	admin.Exits(exit.OK, "role-mapping create platform --replace --enabled=false", "was merged")
 	admin.Exits(exit.OK, "role-mapping show platform -o json", `"name": "platform"`, `"enabled": false`, "superuser", "groups")
 	saved := filepath.Join(t.TempDir(), "backup")
 	admin.Must("backup", "save", saved)

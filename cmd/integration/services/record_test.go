@@ -63,7 +63,7 @@ func TestANewKindGetsItsCommandsFromItsRow(t *testing.T) {
 		run("door create shop/front --colour blue").Expect(t, exit.Failed, "", "door shop/front already exists; change it with 'jeton door update'")
 		shows("door show shop/front", "open         yes\n", `labels       {"floor":"1"}`, " by elastic\n")
 
-		shows("door create shop/front --replace --open=false", "shop/front was replaced")
+		shows("door create shop/front --replace --open=false", "shop/front was merged with its previous settings")
 		run("door list").Expect(t, exit.OK, ""+
 			"NAME        DESCRIPTION  COLOUR  OPEN  GUESTS\n"+
 			"shop/front  -            red     no    kim,lee\n", "")

@@ -21,7 +21,7 @@ func TestALiveServiceIsObservedAndThenProtected(t *testing.T) {
 		w := commandtest.NewOperator(t).WithAccounts("shop/web", "shop/idle", "billing/report", "billing/audit")
 		w.Prints(w.Do("service create shop/orders --url https://orders.example --upstream http://127.0.0.1:8080 --observe"), exit.OK, "was created", "not protected")
 		w.Prints(w.Do("service create shop/orders --replace --forward-keys --public /healthz --description", "Takes: #orders",
-			"--rule", "reports: accounts=billing/* methods=GET paths=/invoices", "--rule", "idle: accounts=shop/idle"), exit.OK, "was replaced")
+			"--rule", "reports: accounts=billing/* methods=GET paths=/invoices", "--rule", "idle: accounts=shop/idle"), exit.OK, "was merged with its previous settings")
 		w.Prints(w.Do("service list"), exit.OK, "shop/orders observe 2 https://orders.example http://127.0.0.1:8080 Takes")
 		w.Prints(w.Do("service show shop/orders"), exit.OK, "observe: not protected", "public /healthz", "reports billing/* (any) GET /invoices")
 		w.Prints(w.Do("service suggest shop/orders"), exit.OK, "allow: {}", "refuse every request")
@@ -102,7 +102,7 @@ func TestTheURLOfAServiceIsNeverTakenForThatOfTheNode(t *testing.T) {
 
 		w.Terminal = w.With("JETON_URL=" + backend.URL)
 		w.Prints(w.Do("service create shop/b --url", backend.URL), exit.Usage, "--node-url")
-		w.Prints(w.Do("service create shop/a --replace --upstream", backend.URL, "--node-url", node), exit.OK, "was replaced")
+		w.Prints(w.Do("service create shop/a --replace --upstream", backend.URL, "--node-url", node), exit.OK, "was merged with its previous settings")
 		w.FollowAdvice(w.Do("service show shop/c --url", node).Stderr)
 		w.Prints(w.Do("service list --node-url", node), exit.OK, "shop/a enforce 0 "+backend.URL, "shop/c enforce 0 - -")
 		w.Prints(w.Do("service create shop/d --node-url", "orders.example"), exit.Usage, "that flag is --node-url")

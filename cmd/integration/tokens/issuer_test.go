@@ -50,7 +50,7 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		fails(create, "already exists; change it with")
 		fails("trust create apps/deploy all --issuer github --claim sub=repo:acme*", "would admit strangers")
 		done("trust create apps/deploy tags --issuer github --claim repository=acme/shop --claim ref=refs/tags/*", "apps/deploy/tags was created\n", "match [repository_id] too")
-		done("trust create apps/deploy main --replace --role deploy --single-use", "apps/deploy/main was replaced\n", "does not have the role deploy")
+		done("trust create apps/deploy main --replace --role deploy --single-use", "apps/deploy/main was merged with its previous settings\n", "does not have the role deploy")
 
 		const trusts = "" +
 			"TRUST             ISSUER  ROLES   LAST USED  CLAIMS\n" +

@@ -157,7 +157,7 @@ SSO users get their roles from 'jeton role-mapping'.`
 			return err
 		}
 		p.WarnMissingRoles(ctx, c, roles)
-		return p.Changed(output, args[0], result)
+		return record.PrintResult(p, output, args[0], result)
 	})
 	return cmd
 }

@@ -104,7 +104,7 @@ func (g *group) changing(verb, short string, run func(ctx context.Context, c *cl
 		if err != nil {
 			return err
 		}
-		return g.p.Changed(output, name, result)
+		return PrintResult(g.p, output, name, result)
 	})
 	output = cli.OutputFlag(cmd.Flags())
 	return cmd
