@@ -61,6 +61,8 @@ var commands = []row{
 	{"service list shop", all, "shop/orders"},
 	{"service list shop/orders", one, "shop/orders"},
 	{"service show shop/orders", one, "shop/web"},
+	{"service rules shop/orders", one, "shop/web"},
+	{"service rules */*", all, "shop/web"},
 	{"service callers shop/orders", one, ""},
 	{"service explain shop/orders --account shop/web", one, "web"},
 	{"user list", all, "alice"},

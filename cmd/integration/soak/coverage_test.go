@@ -96,7 +96,7 @@ var excused = map[string]string{
 		jeton backup inspect, jeton ca status, jeton fleet list, jeton node list, jeton settings list, jeton token list, jeton token inspect, jeton trust explain,
 		jeton account list, jeton account show, jeton issuer list, jeton issuer show, jeton trust list, jeton trust show, jeton role list,
 		jeton role show, jeton role-mapping list, jeton role-mapping show, jeton user list, jeton user show, jeton user left-behind,
-		jeton service list, jeton service show, jeton service callers, jeton service explain, jeton service suggest,
+		jeton service list, jeton service show, jeton service rules, jeton service callers, jeton service explain, jeton service suggest,
 		jeton service-tokens list, jeton users list, jeton token show, jeton ca cert`,
 	"it is the drawn create --replace, except that it refuses a missing record": `jeton account update, jeton trust update, jeton issuer update,
 		jeton service update, jeton user update, jeton role update, jeton role-mapping update`,

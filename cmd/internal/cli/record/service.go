@@ -38,6 +38,7 @@ If the service checks its callers' keys itself, add --forward-keys to the first 
 		serviceListCommand(g),
 		serviceShowCommand(g),
 		g.asking(serviceWriteCommand(g, Update)),
+		serviceRulesCommand(g),
 		serviceCallersCommand(g),
 		serviceSuggestCommand(g),
 		serviceExplainCommand(g),
@@ -85,7 +86,10 @@ func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
 			return changeRules(current, added, removed)
 		},
 		rehearse: func(_, _ resource.Body) bool { return true },
-		after: func(context.Context, *cli.Client, string, resource.Body, resource.Body) {
+		after: func(_ context.Context, _ *cli.Client, _ string, given, stored resource.Body) {
+			if verb == Create {
+				warnKeptAccess(g.p, added, given, stored)
+			}
 			added.noteBothNeeded(g.p)
 			added.noteExpiries(g.p)
 		},
