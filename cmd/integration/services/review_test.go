@@ -168,9 +168,16 @@ func (c company) readsDifferences(t *testing.T) {
 }
 
 func (c company) isToldWhatIsMissing(t *testing.T) {
+	c.put(t, "/_jeton/service/bank/ledger", `{"allow":{"web":{"accounts":["shop/web"]},"reports":{"accounts":["billing/*"]}}}`)
 	for _, n := range c.Nodes {
 		if n != c.node && n != c.Leader() {
 			n.Drop()
+			rules, _ := c.jeton(t, "service rules */* -o csv")
+			hasRow(t, rules, "service=bank/ledger", "rule=reports", "usage=unknown", "complete=false")
+			table, note := c.jeton(t, "service rules bank/ledger")
+			if !story.LineWith(table, "reports", "unknown") || !story.LineWith(table, "web", "or later") || !strings.Contains(note, "INCOMPLETE") {
+				t.Errorf("the warning is %q, and the table is\n%s", note, table)
+			}
 			callers, warning := c.jeton(t, "service callers */* -o csv")
 			hasRow(t, callers, "service=shop/orders", "complete=false")
 			if !strings.Contains(warning, "the latest calls at "+n.Name+" are missing") {
