@@ -100,6 +100,7 @@ var commands = []command{
 
 	{"create_root_secret", RootsLevel, false, func() Command { return new(CreateRootSecret) }},
 	{"rotate_root_secret", RootsLevel, true, func() Command { return new(RotateRootSecret) }},
+	{"rotate_service_root", rootSaltLevel, true, func() Command { return new(RotateServiceRoot) }},
 }
 
 var (

@@ -265,7 +265,7 @@ func anyUpkeepCommand() *rapid.Generator[Command] {
 		}
 		if rapid.Bool().Draw(t, "about roots") {
 			secret := Sensitive(anyID.Draw(t, "secret"))
-			return rapid.SampledFrom([]Command{&CreateRootSecret{secret}, &RotateRootSecret{secret}}).Draw(t, "command")
+			return rapid.SampledFrom([]Command{&CreateRootSecret{secret}, &RotateRootSecret{secret}, &RotateServiceRoot{orders, string(secret)}}).Draw(t, "command")
 		}
 		c := &PutAutopilotSettings{
 			Repair:              rapid.Ptr(rapid.SampledFrom([]string{"", "true", "false"}), true).Draw(t, "repair"),

@@ -226,6 +226,12 @@ func goldenGivenSnapshotWith(add func(*snapshot)) func() *snapshot {
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenLevel16Snapshot()
+	golden.state.rootSalts = put(golden.state.rootSalts, &rootSalt{orders, goldenRootSalt})
+	return golden
+}
+
+func goldenLevel16Snapshot() *snapshot {
 	golden := goldenRootsSnapshot()
 	golden.state.autopilot.ReplaceSlowLeader = "false"
 	return golden

@@ -64,6 +64,7 @@ func TestEveryFieldOfAStateIsInItsSnapshot(t *testing.T) {
 		"enrollments":      func(s *State) { s.enrollments = nil },
 		"repairs":          func(s *State) { s.repairs = nil },
 		"rootSecret":       func(s *State) { s.rootSecret = nil },
+		"rootSalts":        func(s *State) { s.rootSalts = nil },
 		"budget":           func(s *State) { s.budget = budgetSetting{} },
 		"tokenSettings":    func(s *State) { s.tokenSettings = nil },
 	}

@@ -56,6 +56,7 @@ type line struct {
 	Repair *Repair `json:"repair,omitempty"`
 
 	RootSecret *Sensitive `json:"root_secret,omitempty"`
+	RootSalt   *rootSalt  `json:"root_salt,omitempty"`
 
 	Restored *Restored   `json:"restored,omitempty"`
 	Stage    *stageMeta  `json:"stage,omitempty"`
@@ -113,6 +114,7 @@ func (s *snapshot) writeLines(out *lineWriter) (int64, error) {
 	writeAll(out, state.enrollments, func(r *EnrollmentString) line { return line{Enrollment: r} })
 	writeAll(out, state.repairs, func(r *Repair) line { return line{Repair: r} })
 	out.line(line{RootSecret: state.rootSecret})
+	writeAll(out, state.rootSalts, func(r *rootSalt) line { return line{RootSalt: r} })
 	out.line(line{Restored: state.restored})
 	if state.stage != nil {
 		out.line(line{Stage: &state.stage.stageMeta})
@@ -344,6 +346,8 @@ func (l *line) into(s *State, m *memory) error {
 		s.repairs = put(s.repairs, l.Repair)
 	case l.RootSecret != nil:
 		s.rootSecret = l.RootSecret
+	case l.RootSalt != nil:
+		s.rootSalts = put(s.rootSalts, l.RootSalt)
 	case l.Restored != nil:
 		s.restored = l.Restored
 	case l.Stage != nil:

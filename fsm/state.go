@@ -17,6 +17,7 @@ type State struct {
 	cluster    *Cluster
 	ca         *CA
 	rootSecret *Sensitive // a pointer, because fmt would print the value of an unexported field
+	rootSalts  *tree[*rootSalt]
 	users      *tree[*User]
 	tokens     *tree[PackedToken]
 	imported   *tree[importedKey] // finds tokens by their imported keys
