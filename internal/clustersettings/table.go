@@ -11,6 +11,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/errcode"
 	"jeton/internal/text/bytesize"
+	"jeton/internal/text/spelling"
 	"jeton/internal/text/timevalue"
 )
 
@@ -250,7 +251,7 @@ func (s row) parse(text string) (value, error) {
 	}
 	if s.kind == wordSetting {
 		if !slices.Contains(s.words, text) {
-			return value{}, s.refuse(text, "one of ["+strings.Join(s.words, ", ")+"]")
+			return value{}, s.refuse(text, "one of ["+strings.Join(s.words, ", ")+"]"+spelling.LowerCase(text, s.words...))
 		}
 		return value{word: &text}, nil
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"unicode"
 
+	"jeton/internal/text/spelling"
 	"jeton/internal/text/strictjson"
 	"jeton/security/token"
 	"jeton/security/workload"
@@ -89,7 +90,7 @@ func (i Issuer) checkIdentity() error {
 	p, known := platforms[i.Preset]
 	switch {
 	case i.Preset != "" && !known:
-		return fmt.Errorf("unknown [preset] [%.40s]; it must be one of [%s]", i.Preset, strings.Join(Presets(), ", "))
+		return fmt.Errorf("unknown [preset] [%.40s]; it must be one of [%s]%s", i.Preset, strings.Join(Presets(), ", "), spelling.LowerCase(i.Preset, Presets()...))
 	case i.URL == "" && known:
 		return fmt.Errorf("the preset [%s] needs a [url], such as %s", i.Preset, p.example)
 	case i.URL == "":

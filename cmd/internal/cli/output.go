@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"jeton/internal/text/safetext"
+	"jeton/internal/text/spelling"
 )
 
 // Choice is the value of a flag that takes one of a few words.
@@ -32,7 +33,7 @@ func (c *Choice) Set(text string) error {
 		text = c.Choices[0]
 	}
 	if !slices.Contains(c.Choices, text) {
-		return fmt.Errorf("must be one of %s", strings.Join(c.Choices, ", "))
+		return fmt.Errorf("must be one of %s%s", strings.Join(c.Choices, ", "), spelling.LowerCase(text, c.Choices...))
 	}
 	c.Value = text
 	return nil

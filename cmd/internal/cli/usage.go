@@ -59,6 +59,9 @@ func (p *Program) extraArgument(cmd *cobra.Command, limit int) string {
 	if slices.ContainsFunc(args, func(arg string) bool { return strings.IndexAny(arg, "–—‘’“”") == 0 }) {
 		return "an argument begins with a typographic dash or quote: type -- or ' in its place"
 	}
+	if f := p.flagWithoutValue(cmd); f != nil {
+		return missingValue(f)
+	}
 	word := args[limit]
 	message := fmt.Sprintf("unexpected argument %d (not shown, as it could be a secret)", limit+1)
 	if unexpected(word) == word || Exists(word) || isRecordName(cmd, word) {
@@ -83,6 +86,22 @@ func (p *Program) extraArgument(cmd *cobra.Command, limit int) string {
 		return fmt.Sprintf("%s; if it belongs to --%s, put the whole value in quotes, and otherwise %s", message, f.Name, advice)
 	}
 	return message + ": this command takes " + takes + "; " + advice + ", or put a flag before a value" + flagList(cmd)
+}
+
+// flagWithoutValue returns a flag that has taken the next flag for its value, or nil.
+func (p *Program) flagWithoutValue(cmd *cobra.Command) *pflag.Flag {
+	var previous *pflag.Flag
+	for _, arg := range p.args {
+		var f *pflag.Flag
+		if name, isFlag := strings.CutPrefix(arg, "--"); isFlag {
+			f = cmd.Flag(name)
+		}
+		if f != nil && previous != nil && previous.NoOptDefVal == "" {
+			return previous
+		}
+		previous = f
+	}
+	return nil
 }
 
 // flagBefore returns the flag that an argument directly follows, or nil.

@@ -34,7 +34,7 @@ var rules = []rule{
 	commands("program", "cmd/internal/cli/...", "node"),
 	{
 		pkg:     "cmd/internal/cli",
-		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/text/strictjson", "internal/finding", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
+		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/text/strictjson", "internal/text/spelling", "internal/finding", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
 		foreign: []string{"github.com/spf13", "golang.org/x/term"},
 	},
 	{
@@ -59,7 +59,7 @@ var rules = []rule{
 		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli", "cmd/internal/cli/paste", "httpapi/response", "internal/system/localfile", "internal/text/shell", "security/token"},
 		foreign: []string{"github.com/spf13"},
 	},
-	commands("guard", "cmd/internal/cli/identity", "cmd/internal/cli/renewal", "internal/system/connlimit", "internal/system/logthrottle", "cmd/internal/forward", "security/service"),
+	commands("guard", "internal/text/spelling", "cmd/internal/cli/identity", "cmd/internal/cli/renewal", "internal/system/connlimit", "internal/system/logthrottle", "cmd/internal/forward", "security/service"),
 	{
 		pkg:     "cmd/internal/cli/proxy",
 		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/child", "cmd/internal/cli/identity", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/system/logthrottle", "internal/person", "security/token"},
@@ -423,7 +423,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/clustersettings",
-		ours: []string{"fsm", "internal/text/bytesize", "internal/text/timevalue"},
+		ours: []string{"fsm", "internal/text/bytesize", "internal/text/spelling", "internal/text/timevalue"},
 	},
 	{
 		pkg:  "internal/testing/servicetest",

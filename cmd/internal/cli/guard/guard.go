@@ -15,6 +15,7 @@ import (
 	"jeton/cmd/internal/cli/identity"
 	"jeton/cmd/internal/forward"
 	"jeton/internal/text/shell"
+	"jeton/internal/text/spelling"
 	"jeton/security/service"
 )
 
@@ -68,7 +69,7 @@ the access log.`,
 			case strings.TrimSuffix(o.upstream, "/") == "http://"+string(o.listen):
 				return cli.UsageErrorf("--upstream is the guard's own address: give that of the service")
 			case o.tls != "" && o.tls != service.AutoTLS:
-				return cli.UsageErrorf("--tls must be auto; for your own certificate, give --tls-cert and --tls-key instead")
+				return cli.UsageErrorf("--tls must be auto%s; for your own certificate, give --tls-cert and --tls-key instead", spelling.LowerCase(o.tls, service.AutoTLS))
 			case o.tls != "" && (o.tlsCert != "" || o.tlsKey != ""):
 				return cli.UsageErrorf("--tls auto gets its certificate from the cluster: leave out --tls-cert and --tls-key")
 			case (o.tlsCert == "") != (o.tlsKey == ""):

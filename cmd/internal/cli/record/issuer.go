@@ -15,6 +15,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/resource"
+	"jeton/internal/text/spelling"
 	"jeton/security/trust"
 )
 
@@ -99,7 +100,7 @@ func issuerWriteCommand(g *group, verb Verb) *cobra.Command {
 		}
 		if verb == Create && flag("replace") != "true" && given.WithDefaults().URL == "" {
 			if given.Preset != "" && !slices.Contains(trust.Presets(), given.Preset) {
-				return cli.UsageErrorf("--preset must be one of %s", strings.Join(trust.Presets(), ", "))
+				return cli.UsageErrorf("--preset must be one of %s%s", strings.Join(trust.Presets(), ", "), spelling.LowerCase(given.Preset, trust.Presets()...))
 			}
 			return cli.UsageErrorf("give the issuer's address as --issuer-url, or a --preset that has one: github, gitlab, google, kubernetes")
 		}
