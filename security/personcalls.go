@@ -69,16 +69,16 @@ func (s *Service) confirmedState(ctx context.Context) (confirmed *fsm.State) {
 }
 
 // guardLevel returns the feature level that a guard must know to hold a lease. Rules for people and temporary
-// rules do not raise it, because only nodes apply them. Neither does tls, which only instructs callers.
+// rules do not raise it, because only nodes apply them. Neither do tls and tls_hosts, which guards never read.
 func (p *policy) guardLevel() int {
 	known := p.Service
-	known.Allow, known.TLS = map[string]service.Rule{}, ""
+	known.Allow, known.TLS, known.TLSHosts = map[string]service.Rule{}, "", nil
 	for name, rule := range p.Allow {
 		if rule.People == nil && !rule.IsTemporary() {
 			known.Allow[name] = rule
 		}
 	}
-	if len(known.Allow) == len(p.Allow) && p.TLS == "" {
+	if len(known.Allow) == len(p.Allow) && p.TLS == "" && p.TLSHosts == nil {
 		return p.record.Fields.Level
 	}
 	_, level := resource.Services.Since(0, &known)

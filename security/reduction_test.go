@@ -32,6 +32,7 @@ var keyChanges = map[*resource.Kind][]keyChange{
 		{"description", `{"description":"a"}`, `{"description":"b"}`, replaces},
 		{"url", `{"url":"https://a.example"}`, `{}`, replaces},
 		{"tls", `{"url":"https://a.example","tls":"auto"}`, `{"url":"https://a.example"}`, replaces},
+		{"tls_hosts", `{"url":"https://a.example","tls_hosts":["b.example"]}`, `{"url":"https://a.example"}`, replaces},
 		{"upstream", `{"upstream":"https://a.example"}`, `{}`, replaces},
 		{"forward_keys", `{"forward_keys":true}`, `{}`, takesAway},
 		{"token_header", `{"token_header":"Key"}`, `{}`, replaces},

@@ -42,7 +42,7 @@ func (s Service) CheckForm(string) (faults []string) {
 		faults = append(faults, fmt.Sprintf("[description] must have at most %d characters", maxDescription))
 	}
 	if s.Mode != Enforce && s.Mode != Observe {
-		faults = append(faults, "[mode] must be "+Enforce+" or "+Observe)
+		faults = append(faults, "[mode] must be "+Enforce+" or "+Observe+spelling.LowerCase(s.Mode, Enforce, Observe))
 	}
 	if _, ok := parseURL(s.URL); s.URL != "" && !ok {
 		faults = append(faults, "[url] must be "+cmp.Or(addressAdvice(s.URL), "an http or https URL with a plain host and path, and no user, query or fragment, such as https://orders.example"))
@@ -58,6 +58,7 @@ func (s Service) CheckForm(string) (faults []string) {
 		faults = append(faults, "[outage] must be a time from 0 to 24h, as a whole number with a unit, such as 90s or 1h")
 	}
 	faults = append(faults, s.checkTLS()...)
+	faults = append(faults, s.checkTLSHosts()...)
 	faults = append(faults, s.checkCredential()...)
 	faults = append(faults, checkValues("[public]", s.Public, checkPath, spelling.Path)...)
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
@@ -70,7 +71,7 @@ func (s Service) checkTLS() (faults []string) {
 	switch {
 	case s.TLS == "":
 	case s.TLS != AutoTLS:
-		return []string{"[tls] must be " + AutoTLS + ", or empty to turn automatic TLS off"}
+		return []string{"[tls] must be " + AutoTLS + ", or empty to turn automatic TLS off" + spelling.LowerCase(s.TLS, AutoTLS)}
 	case !strings.HasPrefix(strings.ToLower(s.URL), "https:"):
 		return []string{"[tls] needs a [url] that begins with https: give the service such a URL, or make [tls] empty"}
 	}
@@ -87,7 +88,7 @@ func (s Service) checkCredential() (faults []string) {
 		faults = append(faults, "[token_header] must be one header name of at most 46 ASCII letters, digits and hyphens that HTTP, proxies and Jeton do not use, such as X-API-Key")
 	}
 	if s.Challenge != "" && s.Challenge != "basic" {
-		faults = append(faults, "[challenge] must be basic; leave the key out for Bearer")
+		faults = append(faults, "[challenge] must be basic"+cmp.Or(spelling.LowerCase(s.Challenge, "basic"), "; leave the key out for Bearer"))
 	}
 	return faults
 }

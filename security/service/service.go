@@ -11,6 +11,8 @@ type Service struct {
 	URL string `json:"url,omitempty"`
 	// TLS is AutoTLS if callers trust only the certificates that the cluster issues to the service's guards.
 	TLS string `json:"tls,omitempty"`
+	// TLSHosts are the hosts that those certificates name besides the host of URL.
+	TLSHosts []string `json:"tls_hosts,omitempty"`
 	// Upstream is where a gateway sends the requests that may pass.
 	Upstream string `json:"upstream,omitempty"`
 	Mode     string `json:"mode"` // Enforce or Observe
