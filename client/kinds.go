@@ -256,6 +256,7 @@ type Service struct {
 	Description   string          // What the service is for.
 	URL           string          // Where callers reach it. This is also its OAuth audience.
 	TLS           string          // With auto, callers trust only the certificates that the cluster issues to the service's guards. It needs an https url.
+	TLSHosts      []string        // Up to four hosts that the guards' certificates name besides the host of url, for example while the service moves.
 	Upstream      string          // Where a gateway sends the requests that may pass.
 	Mode          string          // observe refuses nobody, and records whom enforce would refuse.
 	ForwardKeys   bool            // Passes imported keys, and values that Jeton does not know, on to the service.
@@ -279,6 +280,7 @@ type wireService struct {
 	Description   string          `json:"description,omitzero"`
 	Url           string          `json:"url,omitzero"`
 	Tls           string          `json:"tls,omitzero"`
+	TlsHosts      []string        `json:"tls_hosts,omitzero"`
 	Upstream      string          `json:"upstream,omitzero"`
 	Mode          string          `json:"mode,omitzero"`
 	ForwardKeys   bool            `json:"forward_keys,omitzero"`
@@ -295,7 +297,7 @@ type wireService struct {
 func (w wireService) record(key string, other Fields) Service {
 	return Service{
 		Name: cmp.Or(key, w.Name), Other: other,
-		Description: w.Description, URL: w.Url, TLS: w.Tls, Upstream: w.Upstream, Mode: w.Mode, ForwardKeys: w.ForwardKeys, TokenHeader: w.TokenHeader, Challenge: w.Challenge, CORSPreflight: w.CorsPreflight, Outage: w.Outage, Public: w.Public, Allow: w.Allow,
+		Description: w.Description, URL: w.Url, TLS: w.Tls, TLSHosts: w.TlsHosts, Upstream: w.Upstream, Mode: w.Mode, ForwardKeys: w.ForwardKeys, TokenHeader: w.TokenHeader, Challenge: w.Challenge, CORSPreflight: w.CorsPreflight, Outage: w.Outage, Public: w.Public, Allow: w.Allow,
 		Created: w.Creation.time(), CreatedBy: w.Creator.author(),
 	}
 }
@@ -313,7 +315,7 @@ func (c *Client) Services(ctx context.Context) iter.Seq2[Service, error] {
 // PutService creates the service, or replaces all of its settings, and reports whether it is new. Show
 // the warnings to a person.
 func (c *Client) PutService(ctx context.Context, v Service) (created bool, warnings []string, err error) {
-	settings := wireService{Description: v.Description, Url: v.URL, Tls: v.TLS, Upstream: v.Upstream, Mode: v.Mode, ForwardKeys: v.ForwardKeys, TokenHeader: v.TokenHeader, Challenge: v.Challenge, CorsPreflight: v.CORSPreflight, Outage: v.Outage, Public: v.Public, Allow: v.Allow}
+	settings := wireService{Description: v.Description, Url: v.URL, Tls: v.TLS, TlsHosts: v.TLSHosts, Upstream: v.Upstream, Mode: v.Mode, ForwardKeys: v.ForwardKeys, TokenHeader: v.TokenHeader, Challenge: v.Challenge, CorsPreflight: v.CORSPreflight, Outage: v.Outage, Public: v.Public, Allow: v.Allow}
 	result, err := putTyped(ctx, c, ServiceKind, v.Name, settings, v.Other)
 	return result.Created, result.Warnings, err
 }

@@ -27,3 +27,12 @@ func (c *Client) ServiceRoot(ctx context.Context, name string) (string, error) {
 func (c *Client) RotateServiceRoots(ctx context.Context) error {
 	return c.call(ctx, http.MethodPost, "/_jeton/service_roots/_rotate", nil, &acknowledgement{})
 }
+
+// RotateServiceRoot is [Client.RotateServiceRoots] for one service. Errors include [ErrNotFound].
+func (c *Client) RotateServiceRoot(ctx context.Context, name string) error {
+	path, err := ServiceKind.path(name)
+	if err != nil {
+		return err
+	}
+	return c.call(ctx, http.MethodPost, path+"/_root/_rotate", nil, &acknowledgement{})
+}

@@ -47,3 +47,20 @@ func TestTheFleetPageNamesAGuardsProblemWithTLS(t *testing.T) {
 		s.kim.expect(200, ">gets no certificate<")(s.kim.open("fleet"))
 	})
 }
+
+func TestTheConsoleAsksBeforeItDropsAHostFromTheCertificates(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t, `{"url":"https://orders.example","tls":"auto","tls_hosts":["a.example","b.example"]}`)
+		save := func(p *person, changed ...string) (int, string) {
+			return p.send("change-service", with(p.editForm(), changed...)...)
+		}
+		s.kim.expect(200, `value="a.example" disabled`)(s.kim.open(ordersPage))
+		s.kim.expect(200, "was saved.")(save(s.kim, "description=Takes orders"))
+		s.kim.expect(403, "[tls_hosts]")(save(s.kim, "tls_hosts=c.example"))
+		s.ann.expect(200, "no longer name [b.example]")(save(s.ann, "tls_hosts=a.example"))
+		s.stores(`"tls_hosts":["a.example","b.example"]`)
+		s.ann.expect(200, "was saved.")(save(s.ann, "tls_hosts=a.example", "sure=yes"))
+		s.stores(`"tls_hosts":["a.example"]`)
+	})
+}

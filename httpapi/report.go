@@ -17,6 +17,7 @@ const (
 	confirmedHeader = "X-Jeton-Confirmed"
 	pendingHeader   = "X-Jeton-Pending"
 	warningHeader   = "X-Jeton-Warning"
+	noteHeader      = "X-Jeton-Note"
 	errorHeader     = "X-Jeton-Error"
 )
 
@@ -36,6 +37,9 @@ func setReportHeaders(response *echo.Response, r *request, report *security.Repo
 	}
 	if r.warn(report.Warning()); len(r.warnings) > 0 {
 		response.Header().Set(warningHeader, strings.Join(r.warnings, ". "))
+	}
+	if note := report.Note(); note != "" {
+		response.Header().Set(noteHeader, note)
 	}
 	if len(r.changeCodes) > 0 && response.Status == http.StatusOK {
 		response.Header().Set(errorHeader, r.changeCodes.Encode())

@@ -135,6 +135,7 @@ var routes = []route{
 	{methods: "POST", path: GuardLeaseRoute, handler: (*server).renewGuard, body: requiredBody, guard: true, findOut: findLease},
 	{methods: "POST", path: "/_jeton/service/:namespace/:name/_recheck", handler: (*server).recheck, body: requiredBody, guard: true, reads: true},
 	{methods: "GET", path: "/_jeton/service/:namespace/:name/_root", handler: (*server).serviceRoot},
+	{methods: "POST", path: "/_jeton/service/:namespace/:name/_root/_rotate", handler: (*server).rotateServiceRoot, revokes: true, findOut: findRoots},
 	{methods: "POST", path: "/_jeton/service_roots/_rotate", handler: (*server).rotateServiceRoots, revokes: true, findOut: findRoots},
 
 	{methods: "POST", path: tokenServicePath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},

@@ -12,3 +12,7 @@ func (s *server) serviceRoot(ctx context.Context, r *request) (answer, error) {
 func (s *server) rotateServiceRoots(ctx context.Context, r *request) (answer, error) {
 	return ok(acknowledged{true}), s.security.RotateServiceRoots(ctx, r.who)
 }
+
+func (s *server) rotateServiceRoot(ctx context.Context, r *request) (answer, error) {
+	return ok(acknowledged{true}), s.security.RotateServiceRoot(ctx, r.who, guardedService(r))
+}

@@ -797,7 +797,7 @@ var withoutIdentity = map[string]string{
 }
 
 // Operations for which every caller has the privilege, which no privilege grants, or which take what is required.
-var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "ReportProxy", "RotateServiceRoots", "Addresses", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
+var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "ReportProxy", "RotateServiceRoots", "RotateServiceRoot", "Addresses", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
 
 // Nothing may be looked at before the identity.
 func TestNoUseCaseForgetsTheCheck(t *testing.T) {

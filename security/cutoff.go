@@ -6,6 +6,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/person"
 	"jeton/internal/resource"
+	"jeton/internal/servicelint"
 	"jeton/security/account"
 	"jeton/security/internal/calls"
 	"jeton/security/internal/reduction"
@@ -47,7 +48,11 @@ func (r *Rehearsal) impactOf(ctx context.Context, c *change, before *fsm.State) 
 			c.warnings = append(c.warnings, "the gateway will remove "+credentialHeaders(is)+"; if the service checks its callers' keys itself, it needs forward_keys (--forward-keys)")
 		}
 		c.warnings = append(c.warnings, tokenHeaderWarnings(was, is)...)
-		return r.calls.ServiceChange(name, was, is, accounts), nil
+		impact := r.calls.ServiceChange(name, was, is, accounts)
+		if was != nil && is != nil {
+			impact.Losses = append(impact.Losses, servicelint.UnverifiedHosts(was.Service, is.Service)...) // c.warnings has them already
+		}
+		return impact, nil
 	case resource.Accounts:
 		was, is := r.accountIn(before, name), r.accountIn(r.state, name)
 		if was.Gone || !is.Gone && reduction.Within(was.Roles, is.Roles) || !r.state.HasRecords(fsm.ServiceKind) {

@@ -73,7 +73,7 @@ func TestEveryRevocationWaitsForTheBarrier(t *testing.T) {
 		&fsm.PutRole{}, &fsm.DeleteRole{}, &fsm.PutApplicationPrivilege{}, &fsm.DeleteApplicationPrivilege{},
 		&fsm.PutServiceAccount{}, &fsm.DeleteServiceAccount{}, &fsm.InvalidateOAuthToken{}, &fsm.InvalidateOAuthTokens{},
 		&fsm.RemoveMember{}, &fsm.PutSettings{}, &fsm.PutAutopilotSettings{Settings: &fsm.PutSettings{}},
-		&fsm.FinishCARotation{}, &fsm.RotateRootSecret{},
+		&fsm.FinishCARotation{}, &fsm.RotateRootSecret{}, &fsm.RotateServiceRoot{},
 		&fsm.CommitRestore{},
 	}
 	for want, commands := range map[bool][]fsm.Command{true: taking, false: onlyAdd} {

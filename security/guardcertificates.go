@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"jeton/fsm"
@@ -63,13 +64,13 @@ func (s *Service) certify(ctx context.Context, who Identity, name string, r lend
 // certificateProfile is everything that the state decides about a guard's certificate. The guard chooses only the key.
 type certificateProfile struct {
 	ca       *serviceca.CA
-	host     string
+	hosts    []string
 	lifetime time.Duration
 }
 
 // String returns lending.Certificate.Profile.
 func (p certificateProfile) String() string {
-	return fmt.Sprintf("%s %s %s", p.ca.ID(), p.host, p.lifetime)
+	return fmt.Sprintf("%s %s %s", p.ca.ID(), strings.Join(p.hosts, ","), p.lifetime)
 }
 
 func (s *Service) certificateProfile(ctx context.Context, state *fsm.State, name string) (certificateProfile, error) {
@@ -81,7 +82,7 @@ func (s *Service) certificateProfile(ctx context.Context, state *fsm.State, name
 		return certificateProfile{}, errNoHost
 	}
 	ca, err := s.proposer.serviceCA(ctx, state, p)
-	return certificateProfile{ca, p.host(), certificateLife + time.Duration(p.record.Outage)*time.Millisecond}, err
+	return certificateProfile{ca, p.CertificateHosts(), certificateLife + time.Duration(p.record.Outage)*time.Millisecond}, err
 }
 
 func (s *Service) signCertificate(ctx context.Context, who Identity, name string, r *lending.CertificateRequest) (lending.Certificate, error) {
@@ -104,7 +105,7 @@ func (s *Service) signCertificate(ctx context.Context, who Identity, name string
 		profile.lifetime = outageLeft
 	}
 	s.audit.access(ctx, who, actionCertificate, nil)
-	der, err := profile.ca.Sign(key, profile.host, s.now(), profile.lifetime)
+	der, err := profile.ca.Sign(key, profile.hosts, s.now(), profile.lifetime)
 	return lending.Certificate{Profile: profile.String(), DER: der, Lifetime: profile.lifetime.Milliseconds()}, err
 }
 

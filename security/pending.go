@@ -69,7 +69,7 @@ func revokedBy(state *fsm.State, c fsm.Command, code fsm.Code) revoked {
 		return revoked{nothing: true} // rules match the names of roles, not what they grant
 	case *fsm.PutUser, *fsm.DeleteUser, *fsm.SetPassword, *fsm.SetUserEnabled, *fsm.DeleteJoinToken,
 		*fsm.SignInPerson, *fsm.SetPersonEnabled, *fsm.DeletePerson,
-		*fsm.PutApplicationPrivilege, *fsm.DeleteApplicationPrivilege, *fsm.RotateRootSecret:
+		*fsm.PutApplicationPrivilege, *fsm.DeleteApplicationPrivilege, *fsm.RotateRootSecret, *fsm.RotateServiceRoot:
 		return revoked{nothing: true}
 	}
 	return revoked{}

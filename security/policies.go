@@ -1,9 +1,7 @@
 package security
 
 import (
-	"net/url"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -57,12 +55,6 @@ func (p *policy) observes() bool { return p != nil && p.Mode == service.Observe 
 // mayAdmit reports whether some request of the caller can pass. p may be nil.
 func (p *policy) mayAdmit(who Identity, now time.Time) bool {
 	return p != nil && (p.observes() || len(p.At(now).Positions(who.asCaller())) > 0)
-}
-
-// host returns the host of the service's url, as a certificate names it.
-func (p *policy) host() string {
-	u, _ := url.Parse(p.URL) // it was checked before it was stored
-	return strings.TrimSuffix(strings.ToLower(u.Hostname()), ".")
 }
 
 // policyCache caches the policies of the node's current services. A service's charge against its budget

@@ -174,6 +174,7 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 		case !known:
 			return "", again, ErrOutcomeUnknown
 		case outcome.Code != fsm.Forgotten && fsm.Revokes(c):
+			p.directory.noteCertificates(ctx, p.state.Current(), c, outcome.Code)
 			what := revokedBy(p.state.Current(), c, outcome.Code)
 			what.nothing = what.nothing || outcome.Code == fsm.Replaced && onlyDescribes(before.Load(), c)
 			return outcome.Code, again, p.warnAbout(ctx, what, outcome.Index, confirmation)

@@ -170,7 +170,8 @@ type Report struct {
 	mu           sync.Mutex
 	read         string
 	confirmation *peer.Confirmation
-	pending      *outage.Pending // a pointer, so that Report stays comparable
+	pending      *outage.Pending  // a pointer, so that Report stays comparable
+	certified    *map[string]bool // the services of Note
 	warning      string
 	tokenInBasic atomic.Bool
 }

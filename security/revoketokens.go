@@ -130,6 +130,7 @@ func (p *proposer) revokeAll(ctx context.Context, commands []fsm.Command, what r
 			failure = ErrOutcomeUnknown
 		}
 		p.audit.command(ctx, c, nil, outcome.Code, false, failure)
+		p.directory.noteCertificates(ctx, state, c, outcome.Code)
 		codes[i], last, err = outcome.Code, max(last, outcome.Index), cmp.Or(err, failure)
 	}
 	if err != nil {

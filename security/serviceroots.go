@@ -3,6 +3,7 @@ package security
 import (
 	"context"
 	"crypto/rand"
+	"fmt"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
@@ -54,6 +55,23 @@ func (s *Service) RotateServiceRoots(ctx context.Context, who Identity) error {
 	return err
 }
 
+// RotateServiceRoot is RotateServiceRoots for one service. Errors include *NotFoundError.
+func (s *Service) RotateServiceRoot(ctx context.Context, who Identity, name string) error {
+	if err := s.Authorize(ctx, who, account.ActionRotateCA); err != nil {
+		return err
+	}
+	switch code, _, err := s.Propose(ctx, &fsm.RotateServiceRoot{Service: name, Salt: rand.Text()}); {
+	case err != nil:
+		return err
+	case code == fsm.NotFound:
+		return &NotFoundError{resource.Services.Name, name}
+	case code == fsm.Full:
+		return &ArgumentError{fmt.Sprintf("the root was not replaced, because the cluster has reached its limit of %d separately replaced roots: "+
+			"replace all roots with `jeton service rotate-roots`", fsm.MaxRootSalts)}
+	}
+	return nil
+}
+
 // newRootSecret has at least 256 random bits, like the keys that are derived from it.
 func newRootSecret() fsm.Sensitive { return fsm.Sensitive(rand.Text() + rand.Text()) }
 
@@ -79,10 +97,11 @@ func (p *proposer) serviceCA(ctx context.Context, state *fsm.State, of *policy) 
 		}
 		state = p.state.Current()
 	}
-	if ca := of.ca.Load(); ca != nil && ca.IsFrom(state.RootSecret()) {
+	secret, salt := state.RootSecret(), state.RootSalt(of.record.Name)
+	if ca := of.ca.Load(); ca != nil && ca.IsFrom(secret, salt) {
 		return ca, nil
 	}
-	ca, err := serviceca.Derive(state.RootSecret(), of.record)
+	ca, err := serviceca.Derive(secret, salt, of.record)
 	if of.URL != "" { // only an administrator sets a url, so no team can fill the cache beyond its budget
 		of.ca.Store(ca)
 	}

@@ -60,12 +60,17 @@ func TestManyRequestsForTheFirstRootWriteOneEntry(t *testing.T) {
 
 func TestRotatingTheRootsNeedsThePrivilegesOfACARotation(t *testing.T) {
 	n := oneNode(t)
+	n.putService(ordersName, ordersWithAutoTLS)
 	for privileges, allowed := range map[string]bool{"manage": false, "manage_security": false, "manage-manage_security": true} {
 		n.role(privileges, strings.Split(privileges, "-")...)
 		before := n.State.Current().RootSecret()
-		err := n.RotateServiceRoots(t.Context(), n.user(privileges, privileges))
+		who := n.user(privileges, privileges)
+		err := n.RotateServiceRoots(t.Context(), who)
 		if changed := n.State.Current().RootSecret() != before; changed != allowed || (err == nil) != allowed {
 			t.Errorf("with %s, the secret has changed: %t, and the error is %v", privileges, changed, err)
+		}
+		if err := n.RotateServiceRoot(t.Context(), who, ordersName); (err == nil) != allowed {
+			t.Errorf("with %s, rotating one root has the error %v", privileges, err)
 		}
 	}
 }

@@ -33,6 +33,12 @@ GET /_jeton/service/apps/worker/_root
 
 {"root":"-----BEGIN CERTIFICATE-----…"}
 
+=== replacing one root
+POST /_jeton/service/apps/worker/_root/_rotate
+--- 200
+
+{"acknowledged":true}
+
 === replacing all roots
 POST /_jeton/service_roots/_rotate
 --- 200

@@ -18,6 +18,7 @@ func Change(before *service.Service, after service.Service) (warnings []string) 
 	if before == nil {
 		return warnings
 	}
+	warnings = append(warnings, UnverifiedHosts(*before, after)...)
 	return append(warnings, limited(slices.Concat(weakerKeys(*before, after), newlyPublic(*before, after), widerRules(*before, after), changedExpiries(*before, after)))...)
 }
 
@@ -26,12 +27,14 @@ func weakerKeys(before, after service.Service) (warnings []string) {
 	losesTLS := func(was, is string) bool {
 		return strings.HasPrefix(service.NormalURL(was), "https:") && strings.HasPrefix(service.NormalURL(is), "http:")
 	}
+	moves := before.URL != "" && after.URL != "" && service.NormalURL(before.URL) != service.NormalURL(after.URL)
 	for _, change := range []struct {
 		made    bool
 		warning string
 	}{
 		{before.URL != "" && after.URL == "", "without [url], tokens are no longer bound to this service, so it could use its callers' tokens elsewhere"},
 		{losesTLS(before.URL, after.URL), "[url] no longer has TLS, so callers send their credentials in plain text"},
+		{moves && !losesTLS(before.URL, after.URL), "the service will refuse tokens whose OAuth audience is its previous [url]; clients that send resource or audience must send the new URL"},
 		{before.TLS != "" && after.TLS == "", "without [tls], callers will refuse guards that have --tls auto from their next login, and trust their usual CAs instead"},
 		{before.URL != "" && before.TLS == "" && after.TLS != "", "with [tls], callers will refuse gateways, and guards without --tls auto"},
 		{losesTLS(before.Upstream, after.Upstream), "[upstream] no longer has TLS, so requests reach the service in plain text"},

@@ -222,6 +222,7 @@ var deeds = map[string]string{
 	"finish_ca_rotation":  "finished rotating the CA",
 
 	"rotate_service_roots": "replaced the root certificates of all services",
+	"rotate_service_root":  "replaced the root certificate of the service {name}",
 }
 
 // deed is the predicate of a change.

@@ -1,6 +1,7 @@
 package releases
 
 import (
+	"crypto/tls"
 	"io"
 	"net/http"
 	"strings"
@@ -14,11 +15,13 @@ import (
 type autoTLSGuard struct {
 	node           *node
 	program, admin string
+	address        string
 	log            testkit.Log
 }
 
 func startAutoTLS(n *node, program string) *autoTLSGuard {
 	g, address := &autoTLSGuard{node: n, program: program, admin: testkit.FreeAddress(n.t)}, testkit.FreeAddress(n.t)
+	g.address = address
 	upstream := testkit.Serve(n.t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, r.Header.Get("Remote-User")+" over "+r.Header.Get("X-Forwarded-Proto"))
 	}))
@@ -59,6 +62,18 @@ func (g *autoTLSGuard) wantCalledThrough(proxy string, proxyLevel int, token str
 		_, seen := send(nil, "", http.MethodGet, "http://"+port, "")
 		return seen == "shop/web over https"
 	})
+}
+
+// wantNewHostAndRoot checks that a running guard follows tls_hosts, and the rotation of its service's root.
+func (g *autoTLSGuard) wantNewHostAndRoot(next string) {
+	for _, line := range []string{"service update shop/stock --tls-host api2.example", "service rotate-roots shop/stock"} {
+		g.node.command(next, strings.Fields(line)...)
+		roots := testkit.CertPool([]byte(g.node.command(next, "service", "cert", "shop/stock")))
+		g.node.until("renews the certificate after "+line, func() bool {
+			conn, err := tls.Dial("tcp", g.address, &tls.Config{RootCAs: roots, ServerName: "api2.example"})
+			return err == nil && conn.Close() == nil
+		})
+	}
 }
 
 // wantSameRoot rotates the roots at one node, and checks that every node derives the same root for lab/wiki.

@@ -122,7 +122,9 @@ func (g *guard) wantGuarantee(token string) {
 func TestAGuardOfTheLatestReleaseWorksWithNewNodes(t *testing.T) {
 	old, next := release(t, latestRelease), current(t)
 	g, token := startGuarded(t, next, old)
-	startAutoTLS(g.node, old).wantCalledThrough(next, fsm.Level, token)
+	encrypted := startAutoTLS(g.node, old)
+	encrypted.wantCalledThrough(next, fsm.Level, token)
+	encrypted.wantNewHostAndRoot(next)
 	g.wantGuarantee(token)
 }
 

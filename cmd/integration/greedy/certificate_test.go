@@ -89,7 +89,8 @@ func TestATeamGetsNoCertificateForAStrangeKeyOrAnotherTeamsService(t *testing.T)
 
 func (w *world) newTeamWithTLS(t *testing.T) *team {
 	g := w.newTeam(t)
-	g.at(t, "PUT "+servicePath, administrator).must(request{body: encode(object{"url": "https://" + g.namespace + ".example", "tls": "auto"})})
+	hosts := []string{"a.example", "b.example", "c.example", "d.example"} // as many as a service can have
+	g.at(t, "PUT "+servicePath, administrator).must(request{body: encode(object{"url": "https://" + g.namespace + ".example", "tls": "auto", "tls_hosts": hosts})})
 	return g
 }
 

@@ -93,12 +93,15 @@ func TestAGuardReplacesItsCertificateOnlyForANewRootHostOrOutageTime(t *testing.
 			lifetime                 time.Duration
 		}{
 			{http.MethodPost, "/_jeton/service_roots/_rotate", "", "orders.example", time.Hour},
+			{http.MethodPost, guardedPath + "/_root/_rotate", "", "orders.example", time.Hour},
+			{http.MethodPut, guardedPath, `{"url":"https://orders.example","tls_hosts":["API2.example."]}`, "api2.example", time.Hour},
 			{http.MethodPut, guardedPath, `{"url":"https://[::1]:8443","tls":"auto"}`, "::1", time.Hour},
 			{http.MethodPut, guardedPath, `{"url":"https://[::1]:8443","tls":"auto","outage":"24h"}`, "::1", 25 * time.Hour},
 		} {
 			story.Must(t, n, step.method, step.path, step.body)
 			certificate = g.nextCertificate(certificate)
 			g.wantValid(certificate, step.host, step.lifetime)
+			g.awaitLease()
 		}
 	})
 }

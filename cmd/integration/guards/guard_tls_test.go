@@ -44,6 +44,16 @@ func TestMistakesAboutAutomaticTLSAreExplained(t *testing.T) {
 		s := newShop(t)
 		for command, want := range map[string]string{
 			"guard shop/orders --listen 8443 --tls on":                        "--tls must be auto",
+			"guard shop/orders --listen 8443 --tls --upstream http://a.b":     "set mode to auto",
+			"guard --tls --listen 8443 shop/orders":                           "--tls needs a value",
+			"guard shop/orders --listen 8443 --tls AUTO":                      "write AUTO in lower case",
+			"service update shop/orders --tls AUTO":                           "write AUTO in lower case",
+			"service update shop/orders --mode Observe":                       "write Observe in lower case",
+			"service update shop/orders --challenge Basic":                    "write Basic in lower case",
+			"service cert shop/orders -o JSON":                                "write JSON in lower case",
+			"service update shop/orders --tls-host *.example":                 "or wildcard",
+			"service update shop/orders --tls-host a.example:8443":            "without a scheme, port",
+			"service update shop/orders --tls-host a.example,b.example":       "must be one ASCII host name",
 			"guard shop/orders --listen 8443 --tls auto --tls-cert cert.pem":  "leave out --tls-cert",
 			"service update shop/orders --tls auto":                           "begins with https",
 			"service update shop/orders --tls auto --service-url http://a.b":  "begins with https",

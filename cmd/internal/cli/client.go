@@ -98,7 +98,8 @@ func (c *Client) RoundTrip(req *http.Request) (response *http.Response, err erro
 		response, err = c.HTTP.Do(req)
 	}
 	if err == nil && c.warnings != nil {
-		c.warnings.print(response.Header.Get("X-Jeton-Warning"))
+		c.warnings.print("warning", response.Header.Get("X-Jeton-Warning"))
+		c.warnings.print("note", response.Header.Get("X-Jeton-Note"))
 	}
 	return response, err
 }

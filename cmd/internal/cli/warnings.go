@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// nodeWarnings prints the warnings that nodes send with their responses. A command can make many changes at
+// nodeWarnings prints the warnings and notes that nodes send with their responses. A command can make many changes at
 // the same time, and each may get the same warning.
 type nodeWarnings struct {
 	p *Program
@@ -14,12 +14,12 @@ type nodeWarnings struct {
 	printed []string
 }
 
-func (w *nodeWarnings) print(warning string) {
+func (w *nodeWarnings) print(label, warning string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if warning != "" && !slices.Contains(w.printed, warning) {
 		w.printed = append(w.printed, warning)
-		w.p.Notef("warning: %s", warning)
+		w.p.Notef("%s: %s", label, warning)
 	}
 }
 

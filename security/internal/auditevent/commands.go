@@ -163,6 +163,8 @@ func changeOfCluster(c fsm.Command) audit.Change {
 		return changed("finish_ca_rotation", "change.ca", is("fingerprint", c.Fingerprint))
 	case *fsm.RotateRootSecret:
 		return changed("rotate_service_roots", "change.service_roots")
+	case *fsm.RotateServiceRoot:
+		return changed("rotate_service_root", "change.service", is("name", c.Service))
 	}
 	return changed(fsm.NameOf(c), "change") // better than no event
 }

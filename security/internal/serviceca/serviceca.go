@@ -25,7 +25,7 @@ import (
 // backdating is for callers whose clocks are behind. An early start gives an attacker nothing, so it is generous.
 const backdating = 24 * time.Hour
 
-// A root is replaced only together with its secret, so its dates are fixed. RFC 5280 reserves this end for "never".
+// A root is replaced only together with its key, so its dates are fixed. RFC 5280 reserves this end for "never".
 var (
 	rootBegins = time.Date(1999, 1, 1, 0, 0, 0, 0, time.UTC)
 	rootEnds   = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
@@ -36,14 +36,16 @@ var errKey = errors.New("the key must be a P-256 public key in PKIX form")
 // CA is the certificate authority of one service.
 type CA struct {
 	secret *fsm.Sensitive // fmt would print the value of an unexported field
+	salt   string
 	key    *ecdsa.PrivateKey
 	id     []byte // of the key
 	root   string
 }
 
 // Derive returns the CA of a service. Users store its root, so every node of every release must derive the same bytes.
-func Derive(secret fsm.Sensitive, service *fsm.Record) (*CA, error) {
-	key, err := deriveKey(secret, service)
+// The salt is empty until this service's root is rotated alone.
+func Derive(secret fsm.Sensitive, salt string, service *fsm.Record) (*CA, error) {
+	key, err := deriveKey(secret, salt, service)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +54,7 @@ func Derive(secret fsm.Sensitive, service *fsm.Record) (*CA, error) {
 		return nil, err
 	}
 	digest := sha256.Sum256(public)
-	ca := &CA{secret: &secret, key: key, id: digest[:20]} // method 1 of RFC 7093
+	ca := &CA{secret: &secret, salt: salt, key: key, id: digest[:20]} // method 1 of RFC 7093
 	root := ca.template()
 	der, err := x509.CreateCertificate(nil, root, root, key.Public(), key) // without randomness, it signs by RFC 6979
 	if err != nil {
@@ -63,13 +65,13 @@ func Derive(secret fsm.Sensitive, service *fsm.Record) (*CA, error) {
 }
 
 // deriveKey may need a further attempt, because about one in 2^32 values is too large for the curve.
-func deriveKey(secret fsm.Sensitive, service *fsm.Record) (*ecdsa.PrivateKey, error) {
+func deriveKey(secret fsm.Sensitive, salt string, service *fsm.Record) (*ecdsa.PrivateKey, error) {
 	if secret == "" {
 		return nil, errors.New("the cluster has no secret for the roots of services yet")
 	}
 	for attempt := 0; ; attempt++ {
 		info := fmt.Sprintf("jeton service root %s %d %d", service.Name, service.Created, attempt)
-		scalar, err := hkdf.Key(sha256.New, []byte(secret), nil, info, 32)
+		scalar, err := hkdf.Key(sha256.New, []byte(secret), []byte(salt), info, 32)
 		if err != nil {
 			return nil, err
 		}
@@ -100,8 +102,10 @@ func (ca *CA) ID() string { return fmt.Sprintf("%x", ca.id[:16]) }
 // Root returns the root certificate as PEM.
 func (ca *CA) Root() string { return ca.root }
 
-// IsFrom reports whether the CA was derived from a secret.
-func (ca *CA) IsFrom(secret fsm.Sensitive) bool { return *ca.secret == secret }
+// IsFrom reports whether the CA was derived from a secret and a salt.
+func (ca *CA) IsFrom(secret fsm.Sensitive, salt string) bool {
+	return *ca.secret == secret && ca.salt == salt
+}
 
 // ParseKey reads a guard's public key. It allows only one type of key, so that every signature costs the same.
 func ParseKey(der []byte) (*ecdsa.PublicKey, error) {
@@ -116,8 +120,8 @@ func ParseKey(der []byte) (*ecdsa.PublicKey, error) {
 	return nil, errKey
 }
 
-// Sign returns a server certificate for a DNS name or an IP address, as DER.
-func (ca *CA) Sign(key *ecdsa.PublicKey, host string, now time.Time, lifetime time.Duration) ([]byte, error) {
+// Sign returns a server certificate for DNS names and IP addresses, as DER.
+func (ca *CA) Sign(key *ecdsa.PublicKey, hosts []string, now time.Time, lifetime time.Duration) ([]byte, error) {
 	certificate := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: "Jeton guard"},
 		NotBefore:             now.Add(-backdating),
@@ -126,10 +130,12 @@ func (ca *CA) Sign(key *ecdsa.PublicKey, host string, now time.Time, lifetime ti
 		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 		BasicConstraintsValid: true,
 	}
-	if ip := net.ParseIP(host); ip != nil {
-		certificate.IPAddresses = []net.IP{ip}
-	} else {
-		certificate.DNSNames = []string{host}
+	for _, host := range hosts {
+		if ip := net.ParseIP(host); ip != nil {
+			certificate.IPAddresses = append(certificate.IPAddresses, ip)
+		} else {
+			certificate.DNSNames = append(certificate.DNSNames, host)
+		}
 	}
 	return x509.CreateCertificate(rand.Reader, certificate, ca.template(), key, ca.key)
 }

@@ -20,7 +20,7 @@ var orders = fsm.Record{Name: "shop/orders", Created: 1767225600000}
 
 func derive(t *testing.T, secret fsm.Sensitive, service fsm.Record) *CA {
 	t.Helper()
-	ca, err := Derive(secret, &service)
+	ca, err := Derive(secret, "", &service)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,10 +35,20 @@ func TestARootHasTheSameBytesInEveryRelease(t *testing.T) {
 	}
 }
 
+func TestASaltedRootHasTheSameKeyInEveryRelease(t *testing.T) {
+	ca, err := Derive(secret, "H3TQ6WZB5NKD2XRM7JYAFCELVG", &orders)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if ca.ID() != "75af78c5d3f3758614d657b15a87ec5e" {
+		t.Errorf("the root has the id %s", ca.ID())
+	}
+}
+
 func TestOnlyItsOwnRootVerifiesACertificate(t *testing.T) {
 	own := derive(t, secret, orders)
 	for _, host := range []string{"orders.example", "shop_orders", "10.0.0.7", "2001:db8::7"} {
-		der, err := own.Sign(&derive(t, "any key", orders).key.PublicKey, host, time.Now(), time.Hour)
+		der, err := own.Sign(&derive(t, "any key", orders).key.PublicKey, []string{"a.example", host, "10.0.0.8"}, time.Now(), time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -62,7 +72,7 @@ func TestOnlyItsOwnRootVerifiesACertificate(t *testing.T) {
 }
 
 func TestNoRootIsDerivedWithoutASecret(t *testing.T) {
-	if _, err := Derive("", &orders); err == nil {
+	if _, err := Derive("", "salt", &orders); err == nil {
 		t.Error("anybody could derive this root")
 	}
 }
