@@ -252,6 +252,9 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 		r.pending = c.confirmEarlier(r, rt.name)
 	}
 	r.pending += pendingNotice(report.PendingUntil())
+	if note := report.Note(); note != "" {
+		r.pending += " " + note + "."
+	}
 	switch {
 	case err != nil:
 		v, pageErr := rt.page(c, r)

@@ -49,7 +49,7 @@
 //   - Who calls a service: callers.go, lasthour.go, refusalrates.go.
 //   - Guards, and the decisions that they cache: guards.go, guardfacts.go, guardexpired.go,
 //     guardaudit.go, guardticket.go, guardlist.go.
-//   - Automatic TLS: serviceroots.go, guardcertificates.go.
+//   - Automatic TLS: serviceroots.go, guardcertificates.go, certificatenote.go.
 //   - The list of guards and proxies, and declaring one dead: fleet.go.
 //   - Outages, and the warnings of a revocation: outages.go, outagelist.go, pending.go, confirm.go.
 //

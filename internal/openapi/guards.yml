@@ -115,6 +115,15 @@ paths:
             required: [root]
             properties:
               root: {type: string, description: A PEM certificate.}
+  /_jeton/service/{namespace}/{name}/_root/_rotate:
+    parameters: *service
+    post:
+      operationId: rotateServiceRoot
+      summary: Replace the root certificate of one service
+      description: The roots of other services stay the same. It needs feature level 17.
+      x-privileges: [manage, manage_security]
+      responses:
+        "200": {description: Every login now has the new root., schema: {$ref: Acknowledged}}
   /_jeton/service_roots/_rotate:
     post:
       operationId: rotateServiceRoots

@@ -27,7 +27,7 @@ paths:
       security: *orInTheForm
       requestBody: *tokenForm
       responses:
-        "200": {description: No node accepts the token. The body is empty., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}}
+        "200": {description: No node accepts the token. The body is empty., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}, X-Jeton-Note: {$ref: Note}}}
         default: {$ref: OAuthFailure}
   /.well-known/oauth-authorization-server:
     get:
@@ -79,7 +79,7 @@ paths:
       x-privileges: [manage_token]
       requestBody: {required: true, schema: {$ref: Invalidation}}
       responses:
-        "200": {description: No node accepts the tokens., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}, schema: {$ref: InvalidatedTokens}}
+        "200": {description: No node accepts the tokens., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}, X-Jeton-Note: {$ref: Note}}, schema: {$ref: InvalidatedTokens}}
         "404": {description: The token is unknown., schema: {oneOf: [$ref: InvalidatedTokens, $ref: Error]}}
   /_xpack/security/oauth2/token:
     post:

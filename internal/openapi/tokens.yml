@@ -29,7 +29,7 @@ paths:
       summary: Give a token a new secret
       requestBody: {schema: {$ref: Rotation}}
       responses:
-        "200": {description: The token. Its new value is never shown again., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}, schema: {$ref: RotatedToken}}
+        "200": {description: The token. Its new value is never shown again., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}, X-Jeton-Note: {$ref: Note}}, schema: {$ref: RotatedToken}}
   /_jeton/renewal:
     get:
       operationId: getRenewal
@@ -155,7 +155,7 @@ paths:
       responses:
         "200":
           description: The tokens are revoked everywhere, unless `X-Jeton-Pending` is set.
-          headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}
+          headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}, X-Jeton-Note: {$ref: Note}}
           schema:
             type: object
             required: [found]

@@ -33,7 +33,7 @@ paths:
       responses:
         "200":
           description: No node accepts a withdrawn key, unless `acknowledged` is false.
-          headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}
+          headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}, X-Jeton-Note: {$ref: Note}}
           schema:
             type: object
             required: [acknowledged]
