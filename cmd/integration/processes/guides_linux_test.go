@@ -37,6 +37,7 @@ var guides = []guide{
 			curl "$CHECK"
 			curl -H "Authorization: Bearer $CART" "$CHECK" "$CHECK" "$CHECK"`},
 	},
+	{page: "protect/access.md", sample: true, paste: []string{"--tls auto"}},
 	{page: "protect/guards.md", sample: true},
 	{page: "protect/tls.md", sample: true, paste: []string{"--tls auto"}},
 	{
