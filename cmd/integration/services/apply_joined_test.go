@@ -15,7 +15,7 @@ func TestApplyReadsWindowsFilesThatWereJoined(t *testing.T) {
 		w := commandtest.NewOperator(t)
 		const first, second = "\uFEFFaccounts:\r\n  shop/a:\r\n    description: one", "accounts:\r\n  shop/b:\r\n    description: two\r\n"
 		want := w.Prints(w.Apply(first+"\n---\n"+second, "--dry-run"), exit.OK, "shop/a", "shop/b").Stdout
-		for _, end := range []string{"\r\n", "\r\n---\r\n", "", "\r\n\uFEFF"} {
+		for _, end := range []string{"\r\n", "\r\n---\r\n", "\r\n\uFEFF"} {
 			for _, start := range []string{"", "---\r\n", "# comment\r\n", "\r\n"} {
 				text := first + end + "\uFEFF" + start + second
 				wide, _ := binary.Append(nil, binary.LittleEndian, utf16.Encode([]rune(text)))
@@ -27,5 +27,6 @@ func TestApplyReadsWindowsFilesThatWereJoined(t *testing.T) {
 			}
 		}
 		w.Has(w.Apply(first+"\r\n"+first), exit.Failed, ":5", "also defined")
+		w.Has(w.Apply(first+"\uFEFF"+second), exit.Failed, ":3", "line break")
 	})
 }

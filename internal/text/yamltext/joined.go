@@ -8,10 +8,20 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// markWithinLine matches the start of a file that follows a file without a final line break. It does not
-// match a byte order mark after indentation or an opening quote. Nor does it match in a comment, because an
-// invisible character must not activate a line that was commented out.
-var markWithinLine = regexp.MustCompile(`(?m)^([^#\n]*[^#\s"'\x{FEFF}]["']? *)(\x{FEFF}+(\n|#|---\s|[\w.-]+:\s))`)
+// markWithinLine matches the start of a file that follows a file without a final line break. Such text is
+// refused, because an invisible character must not turn a part of a value into a key. The pattern does not match
+// in a comment, or after indentation or an opening quote.
+var markWithinLine = regexp.MustCompile(`(?m)^[^#\n]*[^#\s"'\x{FEFF}]["']? *\x{FEFF}+(\n|#|---\s|[\w.-]+:\s)`)
+
+func checkJoins(text string) error {
+	if !strings.Contains(text, "\uFEFF") {
+		return nil
+	}
+	if at := markWithinLine.FindStringIndex(text); at != nil {
+		return &SyntaxError{strings.Count(text[:at[0]], "\n") + 1, "has an invisible byte order mark within this line: if a second file begins there, add a line break before it"}
+	}
+	return nil
+}
 
 // WithoutMarks removes the byte order marks of files that were joined. It also returns the numbers of the
 // lines on which those files begin.
@@ -22,7 +32,7 @@ func WithoutMarks(text string) (plain string, starts []int) {
 	}
 	var b strings.Builder
 	number := 0
-	for line := range strings.Lines(markWithinLine.ReplaceAllString(text, "$1\n$2")) {
+	for line := range strings.Lines(text) {
 		if number++; strings.HasPrefix(line, "\uFEFF") {
 			starts = append(starts, number)
 		}

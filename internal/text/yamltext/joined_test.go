@@ -8,7 +8,6 @@ import (
 func TestOnlyTheMarkThatBeginsAFileIsRemoved(t *testing.T) {
 	for text, want := range map[string]map[string]string{
 		"a: x\n\uFEFFb: z\n":       {"a": "x", "b": "z"},
-		"a: 'x'\uFEFFb: z\n":       {"a": "x", "b": "z"},
 		"a: x\n# old \uFEFFb: z\n": {"a": "x"},
 		"a: \"\uFEFFb: z\"\n":      {"a": "\uFEFFb: z"},
 		"{\"a\": \"x\uFEFFb: z\"}": {"a": "x\uFEFFb: z"},

@@ -45,6 +45,9 @@ func parseText(text string, several bool) ([]*yaml.Node, error) {
 	var starts []int
 	if !json.Valid([]byte(text)) { // in JSON, a byte order mark can only be part of a string
 		text, starts = WithoutMarks(text)
+		if err := checkJoins(text); err != nil {
+			return nil, err
+		}
 	}
 	if at := longTagPrefix.FindStringIndex(text); at != nil { // the library copies it into every tagged value
 		return nil, &SyntaxError{strings.Count(text[:at[1]], "\n") + 1, "has a %TAG directive that is too long: remove it"}
