@@ -46,7 +46,7 @@ func TestTemporaryAccessEndsAndEveryViewSaysWhy(t *testing.T) {
 		admin.Succeeds("service callers shop/orders", "rule_expired")
 		admin.Succeeds("audit --service shop/orders", "the rule incident, which expired at")
 		admin.Has(admin.Apply(exported, "--check"), exit.OK, unchanged)
-		suggested := admin.Succeeds("service suggest shop/orders", "get no new rule: ops/repair").Stdout
+		suggested := admin.Succeeds("service suggest shop/orders", "had temporary access: ops/repair").Stdout
 		admin.Has(admin.Apply(suggested, "--check"), exit.OK, unchanged)
 
 		admin.Has(grant("expires=1h"), exit.OK, "is postponed", "widens access")
@@ -56,6 +56,18 @@ func TestTemporaryAccessEndsAndEveryViewSaysWhy(t *testing.T) {
 		}
 		admin.Has(grant("expires=2020-01-01T00:00:00Z"), exit.OK, "ops/repair called this", "would be refused")
 		calls(http.StatusForbidden)
+	})
+}
+
+func TestADeletedTemporaryRuleIsNotSuggestedAsAPermanentRule(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := commandtest.NewOperator(t).WithAccounts("ops/repair")
+		w.Must("service", "create", "shop/orders", "--rule", "incident: accounts=ops/repair paths=/admin expires=4h")
+		w.Calls("ops/repair", "GET /admin", http.StatusOK)
+		w.Must("service", "update", "shop/orders", "--remove-rule", "incident")
+		suggested := w.Succeeds("service suggest shop/orders", "was deleted since, by ops/repair").Stdout
+		w.Has(w.Apply(suggested, "--check"), exit.OK, unchanged)
 	})
 }
 

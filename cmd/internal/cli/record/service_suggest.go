@@ -66,13 +66,18 @@ Review the file before you apply it.`
 // the rules of the policy, with the conditions that this release does not know.
 func suggest(policy *service.Policy, present map[string]resource.Body, callers service.Callers) (rules map[string]resource.Body, notes []string) {
 	rules = map[string]resource.Body{}
-	var added, bound, invalid, unknown, forPeople, refusedPeople, temporary, visitors []string
+	var added, bound, invalid, unknown, forPeople, refusedPeople, temporary, temporaryCallers, ofDeletedRules []string
 	for name, rule := range policy.Allow {
 		if rule.IsTemporary() {
 			rules[name], temporary = present[name], append(temporary, name)
 		} else if rule.People != nil { // people call rarely, so the counts do not show whether it is needed
 			rules[name], forPeople = present[name], append(forPeople, name)
 		}
+	}
+	keep := func(name, account string) {
+		rule := maps.Clone(present[name])
+		resource.Set(rule, "accounts", sortedSet(append(resource.Value[[]string](rules[name], "accounts"), account)))
+		rules[name] = rule
 	}
 	for _, c := range callers.Callers {
 		switch name, admitted := admittingRule(policy, c); {
@@ -87,20 +92,23 @@ func suggest(policy *service.Policy, present map[string]resource.Body, callers s
 		case c.Token == service.BoundToken:
 			bound = append(bound, c.Account)
 		case c.Reason == reason.RuleExpired, policy.Allow[c.Rule].IsTemporary() && !admitted:
-			visitors = append(visitors, c.Account)
+			temporaryCallers = append(temporaryCallers, c.Account)
 		case !reason.RuleCanHelp(c.Reason):
 			invalid = append(invalid, c.Account+" ("+c.Reason+")")
 		case admitted:
-			rule := maps.Clone(present[name])
-			resource.Set(rule, "accounts", sortedSet(append(resource.Value[[]string](rules[name], "accounts"), c.Account)))
-			rules[name] = rule
+			keep(name, c.Account)
+		case c.Rule != "" && present[c.Rule] == nil: // the rule may have been temporary, or may have a new name
+			for name := range policy.Naming(service.Caller{Account: c.Account}) {
+				keep(name, c.Account)
+			}
+			ofDeletedRules = append(ofDeletedRules, c.Account)
 		case slices.ContainsFunc(temporary, func(name string) bool { return namesAccount(policy.Allow[name], c.Account) }):
-			visitors = append(visitors, c.Account)
+			temporaryCallers = append(temporaryCallers, c.Account)
 		default:
 			added = append(added, c.Account)
 		}
 	}
-	added = slices.DeleteFunc(added, func(account string) bool { return slices.Contains(visitors, account) })
+	added = slices.DeleteFunc(added, func(account string) bool { return slices.Contains(temporaryCallers, account) })
 	for _, account := range sortedSet(added) {
 		rule := resource.Body{}
 		resource.Set(rule, "accounts", []string{account})
@@ -116,8 +124,13 @@ func suggest(policy *service.Policy, present map[string]resource.Body, callers s
 	note("These accounts made calls that no rule admits now, and get all methods and paths: ", added)
 	note("These rules for people are unchanged: ", forPeople)
 	note("These rules have an expiry, and are unchanged: ", temporary)
-	note("These accounts have or had temporary access, and get no new rule: ", visitors)
+	if len(added) > 0 {
+		byRole := slices.DeleteFunc(temporary, func(name string) bool { return policy.Allow[name].Roles == nil })
+		note("Remove the new rule of any account that should have only temporary access, by a role in these rules: ", byRole)
+	}
 	note("These people made calls that were refused, and get no new rule: ", refusedPeople)
+	note("NOT ADMITTED: further calls of accounts that have or had temporary access: ", temporaryCallers)
+	note("NOT ADMITTED: calls that needed a rule that was deleted since, by ", ofDeletedRules)
 	note("NOT ADMITTED: callers without a valid credential of a service account, from ", unknown)
 	note("NOT ADMITTED: calls with a token that is bound to a different service, by ", bound)
 	note("NOT ADMITTED: calls with a credential that is no longer valid, by ", invalid)
