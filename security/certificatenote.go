@@ -41,7 +41,7 @@ func (d *directory) noteCertificates(ctx context.Context, state *fsm.State, c fs
 		return
 	}
 	name := guardAccountRevokedBy(state, c)
-	if p := d.policies.named(state, name); p == nil || p.TLS != service.AutoTLS {
+	if p := d.policies.named(state, name); p == nil || !p.mayHaveCertificates(state) {
 		return
 	}
 	r.mu.Lock()
@@ -50,6 +50,12 @@ func (d *directory) noteCertificates(ctx context.Context, state *fsm.State, c fs
 		r.certified = &map[string]bool{}
 	}
 	(*r.certified)[name] = true
+}
+
+// mayHaveCertificates also holds without tls: auto, because callers with a saved root do not need that key. A
+// cluster without a root secret has issued no certificate.
+func (p *policy) mayHaveCertificates(state *fsm.State) bool {
+	return p.TLS == service.AutoTLS || state.RootSecret() != "" && strings.HasPrefix(service.NormalURL(p.URL), "https:")
 }
 
 // Note is a sentence about the certificates that outlast the request's revocations, or else "". Unlike Pending, it

@@ -18,7 +18,7 @@ func Change(before *service.Service, after service.Service) (warnings []string) 
 	if before == nil {
 		return warnings
 	}
-	warnings = append(warnings, UnverifiedHosts(*before, after)...)
+	warnings = slices.Concat(warnings, UnverifiedHosts(*before, after), possiblyUnverifiedHosts(*before, after))
 	return append(warnings, limited(slices.Concat(weakerKeys(*before, after), newlyPublic(*before, after), widerRules(*before, after), changedExpiries(*before, after)))...)
 }
 

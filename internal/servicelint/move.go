@@ -12,7 +12,7 @@ const movingOrder = "to move without failed calls, first list the old and the ne
 
 // UnverifiedHosts warns if a change leaves callers with a host that the guards' certificates do not name.
 func UnverifiedHosts(before, after service.Service) (warnings []string) {
-	if before.TLS == "" && len(before.TLSHosts) == 0 {
+	if !declaresAutoTLS(before) || after.URL == "" {
 		return nil
 	}
 	if dropped := hostsOnlyIn(before, after); dropped != "" {
@@ -22,6 +22,18 @@ func UnverifiedHosts(before, after service.Service) (warnings []string) {
 		return []string{"the guards' certificates do not name [" + early + "] yet, so calls can fail for a few seconds; " + movingOrder}
 	}
 	return nil
+}
+
+func declaresAutoTLS(s service.Service) bool { return s.TLS != "" || len(s.TLSHosts) > 0 }
+
+// possiblyUnverifiedHosts is for the remaining https services. Their guards can have --tls auto for callers with
+// a saved root, but the record does not say so.
+func possiblyUnverifiedHosts(before, after service.Service) []string {
+	dropped := hostsOnlyIn(before, after)
+	if declaresAutoTLS(before) || !strings.HasPrefix(service.NormalURL(before.URL), "https:") || after.URL == "" || dropped == "" {
+		return nil
+	}
+	return []string{"if its guards have --tls auto, their certificates will no longer name [" + dropped + "]; " + movingOrder}
 }
 
 func hostsOnlyIn(s, other service.Service) string {

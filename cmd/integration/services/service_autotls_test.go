@@ -80,6 +80,9 @@ func TestAChangeThatDropsAHostFromTheCertificatesWarns(t *testing.T) {
 		team.Prints(team.Apply(team.Succeeds("export", "tls_hosts:").Stdout), exit.OK)
 		team.Prints(team.Apply(file), exit.Failed, "[tls_hosts]", "administrator")
 		warnsOnce(t, admin, admin.Apply(file), "no longer name [a.example, b.example]")
+
+		admin.Succeeds(update + "--tls=")
+		warnsOnce(t, admin, admin.Do(update+"--service-url https://d.example"), "if its guards have --tls auto")
 	})
 }
 
@@ -116,12 +119,14 @@ func TestRevokingAGuardsCredentialSaysThatItsCertificatesStayValid(t *testing.T)
 		w.Succeeds("service create shop/stock --service-url https://stock.example --tls auto")
 		w.Succeeds("service create shop/web --service-url https://web.example")
 		secrets := map[string]string{}
-		for _, name := range []string{"orders/a", "orders/b", "orders/c", "orders/d", "stock/a", "web/a"} {
+		for _, name := range []string{"orders/a", "orders/b", "orders/c", "orders/d", "stock/a", "web/a", "web/b"} {
 			secrets[name] = w.Value("token", "create", "shop/"+name)
 		}
 		const advice, byValue = "'jeton service rotate-roots shop/orders'", "token revoke --value-file -"
 		for _, step := range []struct{ command, input, note string }{
 			{"token revoke shop/web/a", "", ""},
+			{"service cert shop/web", "", ""}, // callers can save a root without tls: auto
+			{"token revoke shop/web/b", "", "rotate-roots shop/web"},
 			{"token rotate shop/orders/a", "", ""},
 			{byValue, secrets["orders/a"], advice}, // now the previous secret
 			{"token rotate shop/orders/a --grace 0", "", advice},
