@@ -208,9 +208,10 @@ func (c *calendar) recheck(service string, streams []*stream) (continues []bool)
 
 // lasting are the kinds of records in a snapshot that may outlast everything else, with the reasons.
 var lasting = map[string]string{
-	"outcome": "the outcomes of the latest proposals, of which there is a fixed number",
-	"receipt": "it keeps a revoked key from being imported again",
-	"person":  "a deleted person can still be disabled",
+	"outcome":   "the outcomes of the latest proposals, of which there is a fixed number",
+	"receipt":   "it keeps a revoked key from being imported again",
+	"root_salt": "it keeps a restore from reviving a stolen root",
+	"person":    "a deleted person can still be disabled",
 }
 
 // checkBounded deletes everything, lets time pass, and compares the state with that of a new cluster.

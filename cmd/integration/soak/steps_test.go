@@ -39,7 +39,7 @@ var userSteps = []step{
 
 	{name: "change tls", weight: 3, do: changeTLS, often: []string{"log in", "call as a person", "request certificates", "wait"}},
 	{name: "print a root", weight: 1, do: printAnyRoot},
-	{name: "rotate the roots", weight: 3, do: rotateRoots, atOnce: true, often: []string{"restart a caller", "stop a guard", "restore a backup", "wait"}},
+	{name: "rotate the roots", weight: 3, do: rotateSomeRoots, atOnce: true, often: []string{"restart a caller", "stop a guard", "restore a backup", "wait"}},
 
 	{name: "create a token", weight: 7, do: createToken, often: []string{"partition a guard", "break all nodes"}},
 	{name: "import a key", weight: 2, do: importKey},

@@ -80,6 +80,15 @@ func rotateRoots(r *run) {
 	r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.RotateRoots(secret) }}, "service", "rotate-roots", "--yes")
 }
 
+func rotateSomeRoots(r *run) {
+	if r.oneIn(2) {
+		rotateRoots(r)
+		return
+	}
+	name, salt := pick(r, services...), r.newID()
+	r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.RotateRoot(name, salt) }}, "service", "rotate-roots", name, "--yes")
+}
+
 // newCluster returns the state of a cluster that shares no roots with an earlier cluster.
 func (r *run) newCluster() *spec.State {
 	s := spec.New()

@@ -46,7 +46,7 @@ func (s *State) BringBack(backup *State) {
 	present := *s
 	*s = *backup.Clone()
 	s.Files, s.MaxLifetime = present.Files, cmp.Or(present.MaxLifetime, backup.MaxLifetime)
-	s.RootSecret = present.RootSecret
+	s.RootSecret, s.RootSalts = present.RootSecret, present.RootSalts
 	if len(backup.Services) == 0 {
 		s.Services = present.Services
 	}

@@ -50,7 +50,8 @@ type State struct {
 
 	Files map[ID]bool // the secrets in the nodes' files, which no backup has
 
-	RootSecret ID // from which the roots of services derive; no backup has it
+	RootSecret ID            // from which the roots of services derive; no backup has it
+	RootSalts  map[string]ID // of the services whose roots were replaced separately; they outlive those services
 }
 
 // Account is a service account.

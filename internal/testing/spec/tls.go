@@ -13,9 +13,9 @@ const (
 
 // A Root signs the certificates of one service. The zero Root is none. Nothing in it depends on the cluster's CA.
 type Root struct {
-	Secret  ID
-	Service string
-	Created time.Time
+	Secret, Salt ID
+	Service      string
+	Created      time.Time
 }
 
 // A Peer is whom a caller expects at a service's address, and whom a certificate proves.
@@ -33,7 +33,17 @@ type Certificate struct {
 // RotateRoots replaces the roots of all services, without an overlap. A new cluster has a new secret too, while
 // a recovery keeps the survivor's secret.
 func (s *State) RotateRoots(secret ID) bool {
-	s.RootSecret = secret
+	s.RootSecret, s.RootSalts = secret, nil
+	return true
+}
+
+// RotateRoot replaces the root of one service.
+func (s *State) RotateRoot(name string, salt ID) bool {
+	if !has(s.Services, name) {
+		return false
+	}
+	s.RootSalts = copyOf(s.RootSalts)
+	s.RootSalts[name] = salt
 	return true
 }
 
@@ -44,7 +54,7 @@ func (s *State) PeerOf(name string) Peer {
 	if !exists || err != nil {
 		return Peer{}
 	}
-	return Peer{Root{s.RootSecret, name, service.Created}, address.Hostname()}
+	return Peer{Root{s.RootSecret, s.RootSalts[name], name, service.Created}, address.Hostname()}
 }
 
 // Certify gives a certificate only to the service's own account, with a credential that is neither confined nor
