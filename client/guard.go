@@ -38,7 +38,7 @@ type GuardOptions struct {
 	Clock func() time.Duration
 	// AccessLog, if set, is called at the end of each request that the Guard has refused or passed on.
 	AccessLog func(*http.Request, Decision)
-	// AutoTLS makes the Guard keep a certificate from the cluster, for the host of the service's url. Give the
+	// AutoTLS makes the Guard keep a certificate from the cluster, for the service's url and tls_hosts. Give the
 	// server [Guard.GetCertificate]. The Guard is not ready without a valid certificate.
 	AutoTLS bool
 }

@@ -52,7 +52,7 @@ type session struct {
 	reports  uint64            // the number of the latest request
 	canceled [][3]uint64       // its uses, if it was canceled and so may not have arrived
 
-	dueAddresses    []useAddresses // for the first of dueUses, in the same order
+	dueAddresses    []useAddresses // for a prefix of dueUses, in the same order
 	dueAddressBytes int            // their size as JSON
 }
 

@@ -37,11 +37,11 @@ func TestARuleExpiresAtEveryEnforcementPoint(t *testing.T) {
 	need(t, "nginx")
 	i := newExpirySite(t)
 	t.Run("in a healthy cluster", func(t *testing.T) {
-		i.expireAfter(t, 3*time.Second, http.StatusForbidden, func() {})
+		i.expireAfter(t, 10*time.Second, http.StatusForbidden, func() {})
 	})
 	// A node without a majority cannot know whether the expiry was postponed, so it answers 503.
 	t.Run("during the outage time", func(t *testing.T) {
-		i.expireAfter(t, 20*time.Second, http.StatusServiceUnavailable, func() {
+		i.expireAfter(t, 30*time.Second, http.StatusServiceUnavailable, func() {
 			signal(t, i.nodes[1].Cmd.Process, syscall.SIGKILL)
 			signal(t, i.nodes[2].Cmd.Process, syscall.SIGKILL)
 			testkit.Eventually(t, "the last node to lose its lease", func() bool {
@@ -113,13 +113,25 @@ func (i expirySite) expireAfter(t *testing.T, lifetime time.Duration, refusal in
 	for _, g := range i.entrances {
 		callers.Go(func() { i.callAcross(t, g, expires, refusal) })
 	}
-	defer callers.Wait()
 	for n, stream := range temporary {
-		stream.IsAborted(t)
-		t.Logf("%s closed its stream %v after the expiry", i.guards[n].name, time.Since(expires).Round(time.Millisecond))
+		callers.Go(func() { awaitClosing(t, i.guards[n], stream, expires) })
 	}
+	callers.Wait()
 	for _, stream := range permanent {
 		stream.StaysOpen(t, guardtest.SeveralRechecks)
+	}
+}
+
+// awaitClosing only logs the delay, which a test in virtual time bounds.
+func awaitClosing(t *testing.T, g *gateway, stream guardtest.Stream, expires time.Time) {
+	select {
+	case <-stream:
+		if time.Now().Before(expires) {
+			t.Errorf("%s closed its stream before the expiry", g.name)
+		}
+		t.Logf("%s closed its stream %v after the expiry", g.name, time.Since(expires).Round(time.Millisecond))
+	case <-time.After(time.Until(expires) + nodetest.Patience):
+		t.Errorf("%s keeps its stream open", g.name)
 	}
 }
 
@@ -137,6 +149,9 @@ func (i expirySite) callAcross(t *testing.T, g *gateway, expires time.Time, refu
 			r.has(t, g.name+" after the expiry", refusal)
 		}
 		g.ask("GET", "/orders", "", bearer(i.token)...).has(t, g.name+" by the permanent rule", http.StatusOK)
+	}
+	if before == 0 {
+		t.Errorf("the rule expired before the first call at %s", g.name)
 	}
 	t.Logf("%s admitted %d calls before the expiry, and refused %d after it", g.name, before, after)
 }

@@ -82,7 +82,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "node/settings",
-		ours:    []string{"internal/system/dnscache", "internal/text/bytesize", "internal/text/timevalue", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/system/localfile", "internal/text/levenshtein", "internal/oidc", "internal/text/shell", "internal/text/timevalue", "internal/text/yamltext"},
+		ours:    []string{"internal/system/dnscache", "internal/text/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/system/localfile", "internal/text/levenshtein", "internal/oidc", "internal/text/shell", "internal/text/timevalue", "internal/text/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -100,7 +100,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"internal/diskspace", "internal/budget", "internal/finding/...", "internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
+		ours: []string{"internal/text/timevalue", "internal/diskspace", "internal/budget", "internal/finding/...", "internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
 	},
 	{
 		pkg:  "admin",
@@ -108,7 +108,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"internal/diskspace", "internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/text/spelling", "internal/text/timevalue", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/serviceca", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/text/timevalue", "internal/text/wildcard", "cluster/peer", "internal/fanout", "internal/text/shell", "security/trust", "security/workload", "internal/lending", "internal/outage", "internal/fleet"},
+		ours:    []string{"internal/diskspace", "internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/text/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/serviceca", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/text/timevalue", "internal/text/wildcard", "cluster/peer", "internal/fanout", "internal/text/shell", "security/trust", "security/workload", "internal/lending", "internal/outage", "internal/fleet"},
 		foreign: []string{"golang.org/x/sync/semaphore", "golang.org/x/sync/singleflight"},
 	},
 	{

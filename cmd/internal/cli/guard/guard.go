@@ -93,7 +93,7 @@ the access log.`,
 	flags.StringVar(&o.upstreamName, "upstream-server-name", "", "the `name` in the certificate of an https service (default: the upstream's host)")
 	flags.StringVar(&o.upstreamCA, "upstream-cacert", "", "`file` with the CAs of an https service, instead of the system's; read again when it changes")
 	o.trusted.Register(flags)
-	flags.StringVar(&o.tls, "tls", "", "set `mode` to auto to serve --listen with a certificate from the cluster, for the host of the service's url")
+	flags.StringVar(&o.tls, "tls", "", "set `mode` to auto to serve --listen with a certificate from the cluster, for the hosts in the service's url and tls_hosts")
 	flags.StringVar(&o.tlsCert, "tls-cert", "", "`file` with the certificate for --listen, read again when it changes")
 	flags.StringVar(&o.tlsKey, "tls-key", "", "`file` with the certificate's key")
 	flags.StringVar(&o.accessLog, "access-log", "", "append a line of JSON for each request to this `file`, - for stdout")
