@@ -16,7 +16,11 @@ func UnverifiedHosts(before, after service.Service) (warnings []string) {
 		return nil
 	}
 	if dropped := hostsOnlyIn(before, after); dropped != "" {
-		return []string{"the guards' certificates will no longer name [" + dropped + "], so callers that still connect there will fail; " + movingOrder}
+		warning := "the guards' certificates will no longer name [" + dropped + "], so callers that still connect there will fail"
+		if before.URL != after.URL { // otherwise this is the last step of that order
+			warning += "; " + movingOrder
+		}
+		return []string{warning}
 	}
 	if early := hostsOnlyIn(service.Service{URL: after.URL}, before); early != "" {
 		return []string{"the guards' certificates do not name [" + early + "] yet, so calls can fail for a few seconds; " + movingOrder}

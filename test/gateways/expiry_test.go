@@ -125,9 +125,9 @@ func (i expirySite) expireAfter(t *testing.T, lifetime time.Duration, refusal in
 // awaitClosing only logs the delay, which a test in virtual time bounds.
 func awaitClosing(t *testing.T, g *gateway, stream guardtest.Stream, expires time.Time) {
 	select {
-	case <-stream:
+	case err := <-stream:
 		if time.Now().Before(expires) {
-			t.Errorf("%s closed its stream before the expiry", g.name)
+			t.Errorf("%s closed its stream before the expiry: %v", g.name, err)
 		}
 		t.Logf("%s closed its stream %v after the expiry", g.name, time.Since(expires).Round(time.Millisecond))
 	case <-time.After(time.Until(expires) + nodetest.Patience):

@@ -269,3 +269,8 @@ func TestThePageOnDevelopingWorks(t *testing.T) {
 	r.paste(dev.export)
 	r.typeIn(lastBlock(documented(t, page, "Develop by hand"), "console"))
 }
+
+func TestDevWarnsAboutItsSettings(t *testing.T) {
+	t.Parallel()
+	newProject(t).run("-E", "backup.interval=1M", "--", "true").want(exit.OK, "", "means minutes")
+}

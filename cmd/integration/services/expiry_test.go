@@ -32,7 +32,7 @@ func TestTemporaryAccessEndsAndEveryViewSaysWhy(t *testing.T) {
 		admin.Must("service", "create", "shop/orders")
 		calls(http.StatusForbidden)
 
-		admin.Has(grant("expires=20s"), exit.OK, "the rule incident admits nothing from")
+		admin.Has(grant("expires=20s"), exit.OK, "the rule incident expires at")
 		calls(http.StatusOK)
 		admin.Succeeds(explain, "The rule [incident] admits this request until")
 		admin.Succeeds("account show ops/repair", "EXPIRES")
@@ -54,7 +54,7 @@ func TestTemporaryAccessEndsAndEveryViewSaysWhy(t *testing.T) {
 		if shown := admin.Value("service", "show", "shop/orders"); strings.Contains(shown, "expired") {
 			t.Errorf("after the postponement:\n%s", shown)
 		}
-		admin.Has(grant("expires=2020-01-01T00:00:00Z"), exit.OK, "ops/repair called this", "would be refused")
+		admin.Has(grant("expires=2020-01-01T00:00:00Z"), exit.OK, "ops/repair called this", "would be refused", "already expired")
 		calls(http.StatusForbidden)
 	})
 }

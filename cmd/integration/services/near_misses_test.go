@@ -15,7 +15,7 @@ import (
 func spoiled(f resource.Field, mistake string) (values []string) {
 	text := `"` + mistake + `"`
 	switch f.Type {
-	case resource.Word:
+	case resource.Word, resource.Expiry:
 		return []string{text}
 	case resource.Names, resource.Limit:
 		return []string{"[" + text + "]", `["/` + mistake + `"]`}

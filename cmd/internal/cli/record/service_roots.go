@@ -92,7 +92,7 @@ func (g *group) rotateAllRoots(ctx context.Context, c *cli.Client, output *cli.C
 }
 
 func (g *group) rotateRoot(ctx context.Context, c *cli.Client, output *cli.Choice, name string) error {
-	if err := g.confirmRotation("Calls to " + cli.Visible(name) + " may fail for a few seconds. Replace its root?"); err != nil {
+	if err := g.confirmRotation("Calls to " + cli.Visible(name) + " may fail for a few seconds, and clients with a saved root fail until they get the new root. Replace its root?"); err != nil {
 		return err
 	}
 	if err := c.API.RotateServiceRoot(ctx, name); err != nil {

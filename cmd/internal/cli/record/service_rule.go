@@ -63,8 +63,13 @@ func setExpiry(rule resource.Body, text string) error {
 // noteExpiries shows the time that each duration has become.
 func (rules rulesFlag) noteExpiries(p *cli.Program) {
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
-		if expires := resource.Value[string](rules[name], "expires"); expires != "" {
-			p.Notef("note: the rule %s admits nothing from %s", name, expires)
+		text := resource.Value[string](rules[name], "expires")
+		switch expires, err := timevalue.ParseInstant(text); {
+		case err != nil: // the rule is permanent
+		case expires.After(time.Now()):
+			p.Notef("note: the rule %s expires at %s", name, text)
+		default:
+			p.Notef("note: the rule %s admits nothing, because it already expired at %s", name, text)
 		}
 	}
 }

@@ -149,7 +149,8 @@ type devNode struct {
 	name      string
 	configDir string
 	settings  settings.Settings
-	member    bool // it has joined a cluster, or started to bootstrap one
+	warnings  []string // about the settings
+	member    bool     // it has joined a cluster, or started to bootstrap one
 }
 
 // clusterDir returns DIR, as an absolute path.
@@ -246,7 +247,7 @@ func planDevNode(dir string, i int, o devOptions, reserved *reservedPorts) (devN
 	if previous.TokenEnabled == nil && !o.sets(devTokenService) { // from a release without the token service
 		overrides = append(overrides, devTokenService+"=true")
 	}
-	n.settings, _, err = settings.Load(n.configDir, append(overrides, o.settings...), nil)
+	n.settings, n.warnings, err = settings.Load(n.configDir, append(overrides, o.settings...), nil)
 	return n, err
 }
 

@@ -37,6 +37,9 @@ func newDevCluster(plan []devNode, password, version string, logger *slog.Logger
 // start returns when all nodes are ready and vote. Members rejoin by themselves. Without
 // any, node0 bootstraps the cluster. The others join.
 func (c *devCluster) start(ctx context.Context) error {
+	for _, warning := range c.plan[0].warnings { // all nodes have the same -E
+		c.logger.Warn(warning)
+	}
 	first := slices.IndexFunc(c.plan, func(n devNode) bool { return n.member })
 	c.bootstrapped = first < 0
 	first = max(first, 0)
