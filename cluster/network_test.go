@@ -32,7 +32,10 @@ type linkDelay func(size int) time.Duration
 
 func newNetwork(t testing.TB) *network {
 	t.Helper()
-	return &network{at: map[string]string{}, cut: map[[2]string]bool{}, dial: testkit.Machine(t).DialContext, pairs: testkit.Listen(t, "127.0.0.1:0")}
+	n := &network{at: map[string]string{}, cut: map[[2]string]bool{}, dial: testkit.Machine(t).DialContext, pairs: testkit.Listen(t, "127.0.0.1:0")}
+	// If a cut holds data in both directions of a connection, neither direction reads, so neither notices its end.
+	t.Cleanup(n.heal)
+	return n
 }
 
 func (n *network) place(id, address string) {
