@@ -430,7 +430,8 @@ var rules = []rule{
 		ours: []string{"fsm", "internal/resource", "security/token", "security/audit", "internal/freshness", "cluster/peer"},
 	},
 	{
-		pkg: "internal/text/timevalue",
+		pkg:  "internal/text/timevalue",
+		ours: []string{"internal/text/spelling"},
 	},
 	{
 		pkg:  "internal/gateway",

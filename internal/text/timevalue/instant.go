@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"time"
+
+	"jeton/internal/text/spelling"
 )
 
 const instantForm = "a date, a time and a zone, such as 2027-06-01T12:00:00Z"
@@ -14,7 +16,7 @@ func ParseInstant(text string) (time.Time, error) {
 	const lastYear = 9999 // of RFC 3339
 	t, err := time.Parse(time.RFC3339, strings.ToUpper(strings.Replace(text, " ", "T", 1)))
 	if t = t.UTC(); err != nil || t.Unix() <= 0 || t.Year() > lastYear {
-		return time.Time{}, errors.New("must have " + instantForm)
+		return time.Time{}, errors.New(strings.TrimSuffix("must have "+instantForm+"; "+spelling.Common(text), "; "))
 	}
 	return t, nil
 }
