@@ -186,7 +186,7 @@ func (s *Service) yesFor(session string, v *serviceVerdict, caller Identity) *le
 		return new(lending.Yes)
 	}
 	admitted := admissionOf(v.state, caller)
-	if !v.admittedAt.IsZero() { // without a loan, the guard asks again for as long as the request is open
+	if v.temporary { // without a loan, the guard asks again for as long as the request is open
 		return &lending.Yes{Basis: admitted.encode()}
 	}
 	yes := s.lend(session, v.state, v.policy, admitted.essence(), caller)
@@ -303,5 +303,5 @@ func (s *Service) mayContinue(state *fsm.State, r ServiceRequest, admitted *admi
 		return false, false
 	}
 	v.judgeCaller(who, r, s.now)
-	return (open || v.refusal == nil) && len(intersection(admitted.Roles, v.caller.Roles)) == len(admitted.Roles), !open && !v.admittedAt.IsZero()
+	return (open || v.refusal == nil) && len(intersection(admitted.Roles, v.caller.Roles)) == len(admitted.Roles), !open && v.temporary
 }

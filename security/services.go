@@ -64,9 +64,9 @@ type serviceVerdict struct {
 	policy *policy  // nil: the service does not exist
 	caller Identity // zero if the credential is refused, or the path is public
 	public bool
-	rule   string // that admits the caller
-	// admittedAt is zero unless the request needs a temporary rule. A guard gets no loan for such a request.
-	admittedAt time.Time
+	// temporary is set if the request needs a rule that expires. A guard gets no loan for such a request.
+	temporary bool
+	rule      string // that admits the caller
 	// refusal is an *AuthenticationError or a *PermissionError; nil if the request is public or admitted.
 	refusal error
 }
@@ -227,12 +227,11 @@ func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest, clock func(
 		if unmet = "a rule of the service " + r.Service; !v.policy.HasTemporaryRules() {
 			break
 		}
-		at := clock()
-		if v.rule, admitted = v.policy.At(at).Admits(now.asCaller(), r.Request); admitted {
-			v.admittedAt = at
+		unexpired := v.policy.At(clock())
+		if v.rule, v.temporary = unexpired.Admits(now.asCaller(), r.Request); v.temporary {
 			return
 		}
-		if name, found := v.policy.At(at).ExpiredRule(now.asCaller(), r.Request); found {
+		if name, found := unexpired.ExpiredRule(now.asCaller(), r.Request); found {
 			unmet, why = "the rule "+name+", which expired at "+timevalue.InstantText(v.policy.Allow[name].Expires), reason.RuleExpired
 		}
 	}
@@ -246,7 +245,7 @@ func (s *Service) passage(r ServiceRequest, v *serviceVerdict) (p Passage) {
 	if r.Guard != "" {
 		p.Yes, p.Decision = s.yesFor(r.Guard, v, p.Caller), s.decisionFor(r, v)
 	}
-	p.TokenHeader, p.Challenge, p.AnyPath = v.policy.TokenHeader, v.policy.Challenge, v.holdsForAnyPath(r.Request)
+	p.TokenHeader, p.Challenge, p.AnyPath = v.policy.TokenHeader, v.policy.Challenge, v.holdsForAnyPath(r.Request, s.now)
 	if v.policy.ForwardKeys {
 		p.Authorization, p.Key = s.forwardable(v.state, r.Authorizations), s.forwardable(v.state, r.Keys)
 	}
@@ -254,14 +253,18 @@ func (s *Service) passage(r ServiceRequest, v *serviceVerdict) (p Passage) {
 }
 
 // holdsForAnyPath reports whether a request that passes would also pass if its path were unknown.
-func (v *serviceVerdict) holdsForAnyPath(r service.Request) bool {
+func (v *serviceVerdict) holdsForAnyPath(r service.Request, clock func() time.Time) bool {
 	switch r.Rerouted = true; {
 	case v.public:
 		return v.policy.IsPublic(r)
 	case v.refusal != nil, r.Override == "" && v.policy.Allow[v.rule].Paths == nil:
 		return true
 	}
-	_, admitted := v.policy.At(v.admittedAt).Admits(v.caller.asCaller(), r)
+	rules := v.policy.Policy
+	if v.temporary {
+		rules = rules.At(clock())
+	}
+	_, admitted := rules.Admits(v.caller.asCaller(), r)
 	return admitted
 }
 

@@ -29,7 +29,9 @@ func TestAGuardClosesOnlyTheRequestsThatNeededAnExpiredRule(t *testing.T) {
 		g := startGuard(t, c, guardedName, c.Nodes...)
 		g.learn(http.MethodGet, "/orders", web)
 		deleting := nodetest.Header("X-Http-Method-Override", "DELETE")
-		permanent, temporary, overriding := g.Stream(http.MethodGet, "/orders", web), g.Stream(http.MethodGet, "/admin", web), g.Stream(http.MethodGet, "/orders", web, deleting)
+		uncached := nodetest.Bearer(accountToken(t, c, "shop/web", "uncached")) // the guard asks for a loan only for such a token
+		permanent, temporary := g.Stream(http.MethodGet, "/orders", web), g.Stream(http.MethodGet, "/admin", web)
+		overriding := g.Stream(http.MethodGet, "/orders", uncached, deleting)
 		temporary.StaysOpen(t, time.Until(expires)-time.Second)
 		g.wantStatus(http.StatusOK, "/admin", web)
 
