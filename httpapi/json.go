@@ -7,6 +7,7 @@ import (
 	"io"
 	"iter"
 	"strings"
+	"sync"
 
 	"jeton/internal/text/safetext"
 )
@@ -92,9 +93,17 @@ func writeString(w writer, s string) {
 	_ = w.WriteByte('"')
 }
 
+// sendBuffers spares the garbage collector, because an access review asks for one list for each service.
+var sendBuffers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, 64<<10) }}
+
 // send writes a long object without holding it in memory.
 func (o object) send(w io.Writer) error {
-	b := bufio.NewWriterSize(w, 64<<10)
+	b := sendBuffers.Get().(*bufio.Writer)
+	b.Reset(w)
+	defer func() {
+		b.Reset(nil) // the pool must not keep the connection alive
+		sendBuffers.Put(b)
+	}()
 	if err := o.write(b); err != nil {
 		return err
 	}
