@@ -95,7 +95,7 @@ func recheckTemporaryRules(p *player) {
 	for _, name := range numbered("expired", service.MaxRules-1) {
 		rules[name] = service.Rule{Accounts: []string{"*/*"}, Expires: time.Now()}
 	}
-	p.on("PUT " + servicePath).must(request{body: encode(service.Service{Mode: service.Enforce, Allow: rules})})
+	p.at(p.t, "PUT "+servicePath, p.member).must(request{body: encode(service.Service{Mode: service.Enforce, Allow: rules})})
 	session := p.openSession()
 	open := lending.OpenRequest{Basis: p.on("GET /_jeton/auth").borrow(session, p.token).Basis, Method: http.MethodGet, Target: "/"}
 	body := encode(lending.Recheck{Session: session, Requests: slices.Repeat([]lending.OpenRequest{open}, min(3000, 1_000_000/len(encode(open))))})
