@@ -97,8 +97,10 @@ func (r Rule) check(name string) (faults []string) {
 	if !token.ValidName(name) {
 		return []string{fmt.Sprintf("the rule [%.100s] needs a different name: 1 to 256 ASCII letters, digits, hyphens or underscores, and no underscore at the beginning", token.Redact(name))}
 	}
-	if _, err := timevalue.ParseInstant(timevalue.InstantText(r.Expires)); r.IsTemporary() && err != nil {
-		faults = append(faults, "the rule ["+name+"]: [expires] "+err.Error())
+	if r.IsTemporary() {
+		if _, err := timevalue.ParseInstant(timevalue.InstantText(r.Expires)); err != nil {
+			faults = append(faults, "the rule ["+name+"]: [expires] "+err.Error())
+		}
 	}
 	switch forAccounts := r.Accounts != nil || r.Roles != nil; {
 	case !forAccounts && r.People == nil:

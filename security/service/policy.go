@@ -98,7 +98,7 @@ func (p *Policy) refusedMethod(c Caller, r Request, target *lazyPath) string {
 func (p *Policy) Naming(c Caller) map[string]Rule {
 	rules := map[string]Rule{}
 	for _, rule := range p.rules {
-		if rule.unmetBy(c) == "" && p.applies(&rule.Rule) {
+		if p.names(&rule.Rule, c) {
 			rules[rule.name] = rule.Rule
 		}
 	}
@@ -119,7 +119,7 @@ func (p *Policy) Rules() iter.Seq[Rule] {
 // Positions returns where Rules yields those that admit some requests of the caller.
 func (p *Policy) Positions(c Caller) (positions []int) {
 	for i := range p.rules {
-		if p.rules[i].unmetBy(c) == "" && p.applies(&p.rules[i].Rule) {
+		if p.names(&p.rules[i].Rule, c) {
 			positions = append(positions, i)
 		}
 	}
@@ -128,11 +128,14 @@ func (p *Policy) Positions(c Caller) (positions []int) {
 
 // RuleAt returns the name of the rule at a position, if that is among the caller's Positions.
 func (p *Policy) RuleAt(position int, c Caller) (name string, ok bool) {
-	if position < 0 || position >= len(p.rules) || p.rules[position].unmetBy(c) != "" || !p.applies(&p.rules[position].Rule) {
+	if position < 0 || position >= len(p.rules) || !p.names(&p.rules[position].Rule, c) {
 		return "", false
 	}
 	return p.rules[position].name, true
 }
+
+// names reports whether a rule applies, and admits some requests of the caller.
+func (p *Policy) names(r *Rule, c Caller) bool { return r.unmetBy(c) == "" && p.applies(r) }
 
 func (r *Rule) unmetBy(c Caller) string {
 	has := func(role string) bool { return slices.Contains(c.Roles, role) }

@@ -71,9 +71,13 @@ func (r Report) ServiceChange(name string, before, after *service.Policy, accoun
 // AccountChange returns the impact of a change or the deletion of an account.
 func (r Report) AccountChange(before, after Account, policies Policies) Impact {
 	lost, m := cutOffs{}, new(comparison)
+	var name string
+	var present service.Service
 	for _, c := range r.callsBy(before.Account) {
 		if p := policies(c.Service); p != nil && c.Outcome == service.Allowed {
-			present := p.At(r.Now).InForce()
+			if c.Service != name { // the calls are grouped by service, and InForce copies the rules
+				name, present = c.Service, p.At(r.Now).InForce()
+			}
 			enforced := present
 			enforced.Mode = service.Enforce // in mode observe, only the calls that have an identity can lose it
 			lost.judge(m, c, m.boundsOf(c, enforced, before), present, after)

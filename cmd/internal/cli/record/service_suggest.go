@@ -108,7 +108,11 @@ func suggest(policy *service.Policy, present map[string]resource.Body, callers s
 			added = append(added, c.Account)
 		}
 	}
-	added = slices.DeleteFunc(added, func(account string) bool { return slices.Contains(temporaryCallers, account) })
+	excluded := sortedSet(temporaryCallers)
+	added = slices.DeleteFunc(added, func(account string) bool {
+		_, found := slices.BinarySearch(excluded, account)
+		return found
+	})
 	for _, account := range sortedSet(added) {
 		rule := resource.Body{}
 		resource.Set(rule, "accounts", []string{account})
