@@ -11,7 +11,7 @@ require (
 	github.com/prometheus/prometheus v0.316.0
 	golang.org/x/vuln v1.11.0
 	golang.org/x/vulndb v0.0.0-20261105234957-e22db6528018
-	helm.sh/helm/v4 v4.3.2
+	helm.sh/helm/v4 v4.3.3
 	k8s.io/api v0.37.4
 	k8s.io/apimachinery v0.37.4
 	k8s.io/client-go v0.37.4

@@ -3,15 +3,15 @@ module jeton/test/signin
 go 1.26.0
 
 require (
-	github.com/chromedp/chromedp v0.24.0
-	github.com/zitadel/oidc/v3 v3.53.0
+	github.com/chromedp/chromedp v0.25.0
+	github.com/zitadel/oidc/v3 v3.57.1
 	jeton v0.0.0
 )
 
 require (
-	github.com/bmatcuk/doublestar/v4 v4.10.4 // indirect
+	github.com/bmatcuk/doublestar/v4 v4.10.7 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
-	github.com/chromedp/cdproto v0.160.1 // indirect
+	github.com/chromedp/cdproto v0.162.7 // indirect
 	github.com/go-chi/chi/v5 v5.5.0 // indirect
 	github.com/go-jose/go-jose/v4 v4.1.9 // indirect
 	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // indirect
