@@ -119,6 +119,20 @@ func TestWrongUseOfTheFileToolShowsItsHelp(t *testing.T) {
 	}
 }
 
+func TestTheAccountInTheHelpCanHaveFileTokens(t *testing.T) {
+	f := newFileTool(t)
+	example := func(command string) string {
+		_, account, _ := strings.Cut(f.run(command, "--help").Stdout, "such as ")
+		account, _, _ = strings.Cut(account, ".\n")
+		return account
+	}
+	for _, args := range [][]string{{"create", example("create"), "a", cheap}, {"list", example("list")}, {"delete", example("delete"), "a"}} {
+		if o := f.run(args...); o.Code != exit.OK {
+			t.Errorf("%s: %+v", args, o)
+		}
+	}
+}
+
 func TestAnEmptyFileListsNothing(t *testing.T) {
 	newFileTool(t).run("list").Expect(t, exit.OK, "", "")
 }

@@ -36,7 +36,7 @@ func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {
 	text := readUntil(t, stdout, "To protect a real service")
 	t.Logf("ready after %s", time.Since(began).Round(10*time.Millisecond))
 	_, lines, _ := strings.Cut(text, "find the cluster:\n")
-	export, use, _ := strings.Cut(lines, "Create a service account")
+	export, use, _ := strings.Cut(lines, "Create a token")
 	_, use, _ = strings.Cut(use, "everywhere:\n")
 	use, _, _ = strings.Cut(use, "To protect a real service")
 	if _, err := exec.LookPath("curl"); err != nil {
@@ -46,11 +46,11 @@ func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {
 	shell := exec.Command("sh", "-ec", export+"\njeton status\n"+use)
 	shell.Env = []string{testkit.AsProgram(), "PATH=" + os.Getenv("PATH")}
 	o := programtest.Finish(t, shell)
-	if o.Code != exit.OK || !strings.Contains(o.Stdout, "apps/ci/build was revoked") || !strings.Contains(o.Stdout, "cluster jeton is green") {
+	if o.Code != exit.OK || !strings.Contains(o.Stdout, "elastic/fleet-server/token1 was revoked") || !strings.Contains(o.Stdout, "cluster jeton is green") {
 		t.Errorf("the printed lines: %+v", o)
 	}
-	if _, err := exec.LookPath("curl"); err == nil && !strings.Contains(o.Stdout, "Remote-User: apps/ci") {
-		t.Errorf("the service did not admit the account: %+v", o)
+	if _, err := exec.LookPath("curl"); err == nil && !strings.Contains(o.Stdout, `"token1" : { }`) {
+		t.Errorf("the second node did not list the token: %+v", o)
 	}
 	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)

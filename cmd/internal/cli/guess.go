@@ -18,8 +18,8 @@ var synonyms = map[string]string{
 	"list": "ls get show status", "show": "get describe info view lookup", "status": "show get list info",
 	"delete": "rm remove del revoke", "revoke": "rm remove del delete disable", "remove": "rm delete del",
 	"save": "create", "restore": "load", "set": "update", "password": "passwd", "cert": "certificate export",
-	"join-token": "add create join", "start": "run serve server", "node": "cluster member members",
-	"token": "key keys apikey", "service": "rule rules policy", "audit": "log logs events", "fleet": "guards proxies",
+	"join-token": "add create join", "inspect": "credential credentials", "start": "run serve server", "node": "cluster member members",
+	"token": "key keys apikey credential credentials", "service": "rule rules policy", "audit": "log logs events", "fleet": "guards proxies",
 	"settings": "config", "login": "signin auth", "whoami": "auth", "logout": "signout", "budget": "quota",
 
 	"--output": "--format --json", "--expires": "--ttl --lifetime --expiry --expiration", "--role": "--roles", "--version": "-v",
@@ -31,11 +31,15 @@ var synonyms = map[string]string{
 var insteadOf = map[string]string{
 	"guard --public": "a guard gets its public paths from the cluster, so use 'jeton service update --public'",
 	"guard --rule":   "a guard gets its rules from the cluster, so use 'jeton service update --rule'",
+	"jeton join":     joinAdvice,
+	"node join":      joinAdvice,
 	"settings unset": "to restore a default, give no value, as in 'jeton settings set NAME='",
 	"settings reset": "to restore a default, give no value, as in 'jeton settings set NAME='",
 	"service rename": "a name cannot change, so create a service with the new name, move its guards and callers, and delete the old service",
 	"users create":   "for a user of the whole cluster, use 'jeton user create', and for a user of this node alone, 'jeton users useradd'",
 }
+
+const joinAdvice = "to join a node, get a token with 'jeton node join-token', and run 'jeton start --join TOKEN' on the new machine"
 
 func means(word, name string) bool { return slices.Contains(strings.Fields(synonyms[name]), word) }
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -49,11 +50,12 @@ func (l label) Type() string   { return string(l) }
 func (label) String() string   { return "" }
 func (label) Set(string) error { return nil }
 
-// legend explains the placeholders of a command's usage line.
+// legend explains the placeholders of a command's usage line. An annotation that is named like a placeholder
+// replaces the placeholder's usual meaning.
 func legend(cmd *cobra.Command) (lines string) {
 	for _, m := range meanings {
 		if strings.Contains(cmd.Use, m[0]) {
-			lines += "\n" + m[0] + " is " + m[1] + "."
+			lines += "\n" + m[0] + " is " + cmp.Or(cmd.Annotations[m[0]], m[1]) + "."
 		}
 	}
 	return lines

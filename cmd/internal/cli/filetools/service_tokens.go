@@ -21,6 +21,9 @@ const ServiceTokensTool = "elasticsearch-service-tokens"
 
 type serviceTokens struct{ localTool }
 
+// builtInAccount explains ACCOUNT in the help, because no other account can have file tokens.
+var builtInAccount = map[string]string{"ACCOUNT": "a built-in service account, such as elastic/fleet-server"}
+
 func ServiceTokensCommand(p *cli.Program, name string) *cobra.Command {
 	t := &serviceTokens{localTool{Program: p}}
 	return t.complete(&cobra.Command{
@@ -29,7 +32,8 @@ func ServiceTokensCommand(p *cli.Program, name string) *cobra.Command {
 		Long: `Manage the service tokens in the file service_tokens of a node's config directory.
 
 Only the node with this file accepts them. It reloads the file within seconds. For
-tokens that every node accepts, use 'jeton token'.`,
+tokens that every node accepts, use 'jeton token'. To compare the nodes, use
+'jeton token inspect ACCOUNT --all-nodes'.`,
 	}, t.createCommand(), t.listCommand(), t.deleteCommand())
 }
 
@@ -48,10 +52,11 @@ func (t *serviceTokens) prepare(cmd *cobra.Command) (file string, s settings.Set
 
 func (t *serviceTokens) createCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "create ACCOUNT NAME",
-		Short: "Create a token in the file and print its secret",
-		Args:  cobra.ArbitraryArgs,
-		RunE:  t.create,
+		Use:         "create ACCOUNT NAME",
+		Short:       "Create a token in the file and print its secret",
+		Args:        cobra.ArbitraryArgs,
+		RunE:        t.create,
+		Annotations: builtInAccount,
 	}
 }
 
@@ -91,10 +96,11 @@ func (t *serviceTokens) create(cmd *cobra.Command, args []string) error {
 
 func (t *serviceTokens) listCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "list [ACCOUNT]",
-		Short: "List the tokens in the file",
-		Args:  cobra.ArbitraryArgs,
-		RunE:  t.list,
+		Use:         "list [ACCOUNT]",
+		Short:       "List the tokens in the file",
+		Args:        cobra.ArbitraryArgs,
+		RunE:        t.list,
+		Annotations: builtInAccount,
 	}
 }
 
@@ -134,11 +140,12 @@ func (t *serviceTokens) list(cmd *cobra.Command, args []string) error {
 
 func (t *serviceTokens) deleteCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:        "delete ACCOUNT NAME",
-		Short:      "Delete a token from the file",
-		SuggestFor: []string{"remove", "revoke"},
-		Args:       cobra.ArbitraryArgs,
-		RunE:       t.delete,
+		Use:         "delete ACCOUNT NAME",
+		Short:       "Delete a token from the file",
+		SuggestFor:  []string{"remove", "revoke"},
+		Annotations: builtInAccount,
+		Args:        cobra.ArbitraryArgs,
+		RunE:        t.delete,
 	}
 }
 

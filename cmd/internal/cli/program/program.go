@@ -92,21 +92,24 @@ func Root(p *cli.Program) *cobra.Command {
 func emptyRoot(p *cli.Program) *cobra.Command {
 	root := p.Group(&cobra.Command{
 		Use:   "jeton",
-		Short: "Control which program may call which service, and revoke that at once",
-		Long: `Jeton controls which program may call which service, and revokes that at once.
+		Short: "A replicated token store for machine credentials",
+		Long: `Jeton is a replicated token store for machine credentials, with Elasticsearch's security API.
+It also controls which program may call which service.
 
 To try it, run 'jeton dev'. It starts a whole cluster on this machine, and prints an export line.
 Paste that into a second terminal, and continue there:
 
-    jeton account create shop/web                                      # a program's identity
-    jeton service create shop/orders --rule 'web: accounts=shop/web'   # who may call a service
-    jeton token create shop/web/host1                                  # prints its secret
-    jeton token revoke shop/web/host1
+    jeton token create elastic/fleet-server/token1         # prints its secret
+    jeton token inspect elastic/fleet-server --all-nodes   # every node has the token
+    jeton token revoke elastic/fleet-server/token1
 
-A guard or a gateway in front of the service enforces its rules. A revoked token stops working
-everywhere before the command returns, unless the command warns you about an outage.
+A revoked token stops working everywhere before the command returns, unless the command warns you
+about an outage. To protect a service, see 'jeton service --help' and 'jeton guard --help'.
 
-To use your company's cluster, run 'jeton login --url URL' with the address of a node.`,
+To use your company's cluster, run 'jeton login --url URL' with the address of a node.
+
+The manual begins at docs/README.md, in a clone or an archive. The deb and rpm packages install it
+below /usr/share/doc/jeton.`,
 		Version: p.Version,
 	})
 	root.Flags().Bool("version", false, "print the version") // cobra's own would also take -v, which elsewhere means verbose

@@ -194,16 +194,13 @@ In another terminal, enter this line, so that jeton commands find the cluster:
 
   export JETON_URL=http://127.0.0.1:9200
 
-Create a service account, let it call a service, ask another node as a gateway would,
-see who called, and revoke the token everywhere:
+Create a token at one node, use it at another, list that node's credentials,
+and revoke the token everywhere:
 
-  jeton account create apps/ci
-  jeton service create apps/api --rule 'ci: accounts=apps/ci'
-  TOKEN=$(jeton token create apps/ci/build)
-  curl -H "Authorization: Bearer $TOKEN" 'http://127.0.0.1:9201/_security/_authenticate?pretty'
-  curl -H "Authorization: Bearer $TOKEN" -i 'http://127.0.0.1:9201/_jeton/check/apps/api'
-  jeton service callers apps/api
-  jeton token revoke apps/ci/build
+  TOKEN1=$(jeton token create elastic/fleet-server/token1 --url http://127.0.0.1:9200)
+  jeton whoami --token "$TOKEN1" --url http://127.0.0.1:9201
+  curl -u "elastic:$JETON_PASSWORD" 'http://127.0.0.1:9201/_security/service/elastic/fleet-server/credential?pretty'
+  jeton token revoke elastic/fleet-server/token1
 
 To protect a real service, see 'jeton guard --help'. To call one, see 'jeton proxy --help'.
 To let people sign in with your identity provider, see 'jeton dev --help'.
