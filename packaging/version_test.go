@@ -24,6 +24,13 @@ func TestTheVersionAgreesWithTheChangelog(t *testing.T) {
 	}
 }
 
+func TestTheREADMENamesTheVersion(t *testing.T) {
+	want := "This is version " + strings.TrimSpace(read(t, "..", "cmd", "jeton", "VERSION")) + "."
+	if !strings.Contains(read(t, "..", "README.md"), want) {
+		t.Errorf("the README must say %q", want)
+	}
+}
+
 func TestOnlyTheCommitOfAReleaseIsPackagedUnderItsNumber(t *testing.T) {
 	script, err := filepath.Abs(filepath.Join("scripts", "version.sh"))
 	if err != nil {

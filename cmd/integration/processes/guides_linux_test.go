@@ -73,8 +73,9 @@ var guides = []guide{
 		sample: true,
 		before: map[string]string{"$ACCESS": `ACCESS=$(cut -d '"' -f 4 last-output)`},
 	},
+	{page: "access/users.md"},
 	{
-		page:     "access/users.md",
+		page:     "operate/node-credentials.md",
 		setup:    `echo kims-password >kim.txt; mkdir etc; ln -s "$DEV_DIR/node0/config" etc/jeton`,
 		leaveOut: []string{"--all-nodes"}, // needs three nodes
 	},

@@ -102,6 +102,11 @@ func newReader(t *testing.T) reader {
 	t.Helper()
 	path := installed(t)
 	dev := startDev(t, t.TempDir(), path)
+	t.Cleanup(func() {
+		if log, err := os.ReadFile(filepath.Join(dev.dir, "node3.log")); err == nil && t.Failed() {
+			testkit.ShowLog(t, "node3", string(log))
+		}
+	})
 	_, guard, _ := net.SplitHostPort(testkit.FreeAddress(t))
 	_, proxy, _ := net.SplitHostPort(testkit.FreeAddress(t))
 	ports := []string{"127.0.0.1:8080", testkit.FreeAddress(t), "8000", guard, "8001", proxy}

@@ -56,26 +56,31 @@ func install(t *testing.T, dir string) {
 func TestTheREADMEReplicatesATokenAndProtectsAService(t *testing.T) {
 	t.Parallel()
 	reader := newReader(t)
-	reader.follow(documented(t, "README.md", "See a token replicate"))
+	replicate, join := documented(t, "README.md", "See a token replicate"), documented(t, "README.md", "Join a node")
+	if first := codeBlock.FindStringSubmatch(reader.ports.Replace(replicate))[2]; !strings.Contains(strings.ReplaceAll(reader.dev.welcome, "\n  ", "\n"), first) {
+		t.Errorf("jeton dev does not suggest the README's first example:\n%s", first)
+	}
+	if printed := strings.Replace(reader.dev.join, reader.dev.config(3), `"$DEV_DIR/node3/config"`, 1); !strings.Contains(join, printed) {
+		t.Errorf("the README lacks the command that jeton dev prints: %s", printed)
+	}
+	reader.follow(replicate)
+	reader.follow(join)
 	reader.follow(documented(t, "README.md", "Protect a service in five minutes"))
 	if !strings.Contains(reader.screen.String(), "curl: (56)") {
 		t.Error("no revocation has ended a running curl")
 	}
-	reader.paste("kill %1 %2")
+	reader.paste("kill %1 %2 %3")
+}
+
+func TestTheTokenStoreWorksWithCurlAlone(t *testing.T) {
+	t.Parallel()
+	newReader(t).follow(testkit.ReadFile(t, filepath.Join("..", "..", "..", "docs", "start", "token-store.md")))
 }
 
 func TestTheTutorialStandsAlone(t *testing.T) {
 	t.Parallel()
 	reader := newReader(t)
 	tutorial := testkit.ReadFile(t, filepath.Join("..", "..", "..", "docs", "start", "tutorial.md"))
-	if join := strings.Replace(reader.dev.join, reader.dev.config(3), `"$DEV_DIR/node3/config"`, 1); !strings.Contains(tutorial, join) {
-		t.Errorf("the tutorial lacks the command that jeton dev prints: %s", join)
-	}
-	t.Cleanup(func() {
-		if log, err := os.ReadFile(filepath.Join(reader.dev.dir, "node3.log")); err == nil && t.Failed() {
-			testkit.ShowLog(t, "node3", string(log))
-		}
-	})
 	browser := filepath.Join(t.TempDir(), "browser")
 	testkit.WriteFile(t, browser, curlAsBrowser)
 	reader.paste(fmt.Sprintf("chmod +x '%s'; export BROWSER='%[1]s'; unset JETON_TOKEN", browser))
