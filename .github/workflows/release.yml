@@ -23,6 +23,8 @@ jobs:
           cache: false
       - name: Check that the tag is the version in cmd/jeton/VERSION
         run: test "$GITHUB_REF_NAME" = "v$(sh packaging/scripts/version.sh)"
+      - name: Check that this commit also has the Go client's tag, client/vVERSION
+        run: git tag --points-at HEAD | grep -xF "client/$GITHUB_REF_NAME"
       - name: Save the signing key
         env:
           RELEASE_KEY: ${{ secrets.RELEASE_KEY }}
