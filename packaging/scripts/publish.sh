@@ -16,15 +16,25 @@ echo "$repository" | grep -qE '^[^/]*[.:][^/]*/' ||
 	fail "the release names no registry. Run: make release REPOSITORY=registry.example/jeton"
 
 crane=$("${GO:-go}" -C ../../tools/release tool -n crane)
-published=$("$crane" manifest "$repository:$version" 2>/dev/null) || true # normally, the tag is new
+digests=
 set --
 for image in *.image.tar; do
 	digest=$("$crane" digest --tarball "$image")
-	[ -z "$published" ] || echo "$published" | grep -qF "$digest" ||
-		fail "$repository:$version is a different image already. Release a new version."
+	digests="$digests $digest"
 	# A push by digest leaves no tag for a single architecture.
 	"$crane" push "$image" "$repository@$digest" >/dev/null || fail "$repository did not take it. Check the address, and run docker login."
 	set -- "$@" --manifest "$repository@$digest"
 done
+
+# Only "not found" shows that the tag is new. The lookup follows the pushes, because a registry
+# may answer "denied" for a repository that does not exist yet.
+if response=$("$crane" manifest "$repository:$version" 2>&1); then
+	for digest in $digests; do
+		echo "$response" | grep -qF "$digest" || fail "$repository:$version is a different image already. Release a new version."
+	done
+elif ! echo "$response" | grep -qE "/manifests/$version: (MANIFEST_UNKNOWN|NOT_FOUND|unexpected status code 404)"; then
+	fail "cannot find out whether $repository:$version exists. Check the registry and your login, and try again.
+$response"
+fi
 "$crane" index append --docker-empty-base "$@" --tag "$repository:$version" >/dev/null
 echo "published $repository:$version"
