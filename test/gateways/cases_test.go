@@ -104,13 +104,13 @@ var basics = []group{{title: "Callers", cases: []entranceCase{
 	{"The same, where a rule's `paths` decide", removed, at("403", atProtect).and(at("403 or "+removed, atTraefik)), func(_ *testing.T, d *deployment) string {
 		return each(headers.Path, func(name string) string { return d.fate("GET", "/orders", name, "/admin", bearer(d.cron)...) })
 	}},
-	{"Another spelling, such as `X_Original.URL`, at a public path", removed, at("401", atProtect, atCaddy, atTraefik), func(_ *testing.T, d *deployment) string {
+	{"Another spelling, such as `X_Original.URL`, at a public path", removed, at("401", atProtect, atCaddy, atTraefik).and(at(removed, atNewCaddy)), func(_ *testing.T, d *deployment) string {
 		return each([]string{"X_Original.URL", "x_rewrite-url", "Script.Name"}, func(name string) string { return d.fate("GET", "/healthz", name, "/admin") })
 	}},
 	{"`X-Original-URL`, where no path decides", arrives, nil, func(_ *testing.T, d *deployment) string {
 		return d.fate("GET", "/orders", "X-Original-URL", "/shop/orders", bearer(d.ci)...)
 	}},
-	{"An ordinary header with an underscore", arrives, at(removed, atNginx), func(_ *testing.T, d *deployment) string {
+	{"An ordinary header with an underscore", arrives, at(removed, atNginx, atNewCaddy), func(_ *testing.T, d *deployment) string {
 		return d.fate("GET", "/orders", "Tenant_Id", "7", bearer(d.ci)...)
 	}},
 	{"`X-HTTP-Method-Override` or its like, if the rules admit both methods", arrives, at("403", atProtect), func(_ *testing.T, d *deployment) string {
@@ -124,7 +124,7 @@ var basics = []group{{title: "Callers", cases: []entranceCase{
 			return d.fate("POST", "/orders", name, "DELETE", bearer(d.cron)...)
 		})
 	}},
-	{"Such an override with underscores, or after an admitted one", "403", at(removed, atNginx), func(_ *testing.T, d *deployment) string {
+	{"Such an override with underscores, or after an admitted one", "403", at(removed, atNginx).and(at("403 or "+removed, atNewCaddy)), func(_ *testing.T, d *deployment) string {
 		return each([]string{"X_HTTP_Method_Override", "X-HTTP-Method-Override"}, func(name string) string {
 			return d.fate("POST", "/orders", name, "DELETE", bearer(d.cron, "X-HTTP-Method-Override", "PATCH")...)
 		})

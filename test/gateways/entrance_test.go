@@ -31,6 +31,10 @@ const (
 	atTraefik    = "Traefik"
 )
 
+// atNewCaddy names the results that differ because Caddy removes headers with an underscore or a
+// dot. Caddy 2.11.4 removes only those with an underscore, and the table does not describe it.
+const atNewCaddy = "Caddy 2.11.5 or later"
+
 // entrance is something that stands in front of a service, and lets Jeton decide who may pass.
 type entrance struct {
 	name    string

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -41,10 +42,27 @@ func (g group) name() string {
 func (g group) run(t *testing.T, d *deployment) {
 	for _, c := range g.cases {
 		d.want = cmp.Or(c.except[d.name], c.result)
+		if result, differs := c.except[atNewCaddy]; differs && d.name == atCaddy && caddyIsNew(t) {
+			d.want = result
+		}
 		if got := c.try(t, d); got != d.want {
 			t.Errorf("%s\n got: %s\nwant: %s", c.request, got, d.want)
 		}
 	}
+}
+
+// caddyIsNew reports whether the Caddy on PATH has the results of atNewCaddy.
+func caddyIsNew(t *testing.T) bool {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "caddy", "version").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var major, minor, patch int
+	if _, err := fmt.Sscanf(strings.TrimPrefix(string(out), "v"), "%d.%d.%d", &major, &minor, &patch); err != nil {
+		t.Fatalf("caddy version printed %q: %v", out, err)
+	}
+	return slices.Compare([]int{major, minor, patch}, []int{2, 11, 5}) >= 0
 }
 
 func TestTheManualShowsTheTable(t *testing.T) {
@@ -85,7 +103,7 @@ func comparison() string {
 func (d differences) String() string {
 	var results, parts []string
 	names := map[string][]string{}
-	for _, e := range entrances {
+	for _, e := range slices.Concat(entrances, []entrance{{name: atNewCaddy}}) {
 		if result, differs := d[e.name]; differs {
 			if !slices.Contains(results, result) {
 				results = append(results, result)
