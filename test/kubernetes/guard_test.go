@@ -107,7 +107,7 @@ func (r release) followManual(shop *namespace, path, heading, manifest string) {
 		"shop.svc", shop.name+".svc",
 		"--namespace shop", "--namespace "+shop.name,
 		"serviceaccount:shop:", "serviceaccount:"+shop.name+":",
-		"registry.example/jeton:1.0.0", "jeton-test:current",
+		"registry.example/jeton:VERSION", "jeton-test:current",
 		"registry.example/orders:1.0.0", "jeton-test:orders",
 		"registry.example/curl:1.0.0", "jeton-test-tools\n          imagePullPolicy: Never",
 	).Replace(section)
