@@ -53,6 +53,7 @@ var examples = map[string]string{
 	"defaults":         "",
 	"everything":       everything,
 	"existing secrets": "{existingSecret: mine, tls: {existingSecret: cert, serverName: jeton.example}, serviceMonitor: {enabled: true, rules: false}, clusterSettings: {auth.lease: 2s}}",
+	"extras":           extras,
 	"provider":         provider,
 	"no resources":     "{resources: null, backup: {enabled: true}, apply: {file: \"r\\0o\\0\"}}",
 }
@@ -171,6 +172,8 @@ func TestWrongValuesAreRefusedByName(t *testing.T) {
 		"apply: {file: accounts.yml}":       "--set-file",
 		"settings: {http.port: 1}":          "http.port",
 		"settings: {cluster: {name: a}}":    "cluster.name",
+		"extraEnv: {TZ: UTC}":               "extraEnv",
+		"extraContainers: [{image: a}]":     "extraContainers",
 		"replicas: 2":                       "replicas",
 		"replicaCount: 3":                   "replicaCount",
 		"backup: {enable: true}":            "enable",

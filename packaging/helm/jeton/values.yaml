@@ -134,3 +134,15 @@ priorityClassName: ""
 nodeSelector: {}
 tolerations: []
 affinity: {}
+
+# Additions to the nodes' pods, in the form of a pod's spec. The Jobs do not get them.
+# docs/operate/kubernetes.md shows a sidecar that ships the audit log.
+extraContainers: []
+# With restartPolicy: Always, an init container is a sidecar that stops after the node.
+extraInitContainers: []
+# The chart's own volumes are named data, config, secrets, tls, oidc and backups.
+extraVolumes: []
+
+# Additions to the container jeton in those pods.
+extraVolumeMounts: []
+extraEnv: []

@@ -58,6 +58,10 @@ spec:
         - ip: 127.0.0.1
           hostnames: [{{ include "jeton.host" . | quote }}]
       {{- end }}
+      {{- with .Values.extraInitContainers }}
+      initContainers:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
         - name: jeton
           {{- include "jeton.container" . | nindent 10 }}
@@ -96,6 +100,9 @@ spec:
             {{- with dig "limits" "memory" "" (.Values.resources | default dict) }}
             - name: GOMEMLIMIT # four fifths of the memory limit below
               value: {{ mulf (regexFind "^[0-9.]+" .) (ternary 1024 1 (hasSuffix "Gi" .)) 0.8 | int }}MiB
+            {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
           ports:
             - name: https
@@ -162,6 +169,12 @@ spec:
             - name: backups
               mountPath: /var/backups/jeton
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+        {{- with .Values.extraContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: config
           {{- if .Values.serviceMonitor.enabled }}
@@ -211,6 +224,9 @@ spec:
         - name: backups
           persistentVolumeClaim:
             claimName: {{ quote $backups }}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
