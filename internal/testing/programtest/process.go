@@ -93,6 +93,9 @@ func command(t *testing.T, within []string, program string, args []string) *exec
 	words := slices.Concat(within, []string{cmp.Or(program, self)}, args)
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.Env = []string{testkit.AsProgram(), "PATH=" + os.Getenv("PATH"), "ELASTIC_PASSWORD=" + Password}
+	if testing.CoverMode() != "" { // without this directory, the process would print a warning when it exits
+		cmd.Env = append(cmd.Env, "GOCOVERDIR="+os.Getenv("GOCOVERDIR"))
+	}
 	return cmd
 }
 
