@@ -260,7 +260,7 @@ clients: ## all of test/ but openapi: official clients, broken processes, power 
 openapi: ## the OpenAPI document against the golden exchanges, a real node and a generated client
 	cd test && $(REPORT) $(GO) test -vet=off -count 1 -timeout $(TIMEOUT) ./openapi
 
-# On Debian: apt install nginx haproxy caddy apache2 lua-socket lua-sec libapache2-mod-auth-openidc
+# On Debian: apt install nginx haproxy caddy apache2 lua-socket lua-sec libapache2-mod-auth-openidc libapache2-mod-oauth2
 # git wget python3-pip prometheus skopeo docker-registry gunicorn python3-flask nodejs. With -v, so that
 # a skip is seen: it says which program is missing.
 gateways: ## what jeton gateway prints, by the real gateways and clients, and by the types of Envoy and of Kubernetes' gateways

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Measures the figures of docs/operate/performance.md, with the programs that `make figures` has built.
+# Measures the figures of docs/internals/benchmarks.md and docs/operate/performance.md, with the programs that `make figures` has built.
 # Arguments select parts. A part that fails does not stop the others, but the exit code is then 1.
 set -u
 go=${GO:-go}
@@ -29,7 +29,7 @@ measure() {
 	distance) load -only distance ;;
 	benchmarks)
 		status=0
-		bench ./httpapi Growth 300ms || status=1
+		bench ./httpapi 'Growth|TemporaryRule' 300ms || status=1
 		bench ./security 'JWTAtAGateway|Person|SlowHash' 300ms || status=1
 		bench ./security/internal/calls Pairs 1x || status=1
 		bench ./security Purge 5x || status=1
