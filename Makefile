@@ -299,7 +299,7 @@ load: build ## three nodes behind real gateways, beside their limits and peers: 
 	bin/load -program bin/jeton -baseline bin/releases/$(LOADBASE) -old bin/releases/$(LOADOLD) -latest bin/releases/$(RELEASE) -without-rawconn bin/jeton-norawconn -oauth2-proxy bin/oauth2-proxy $(if $(ETCD),-etcd bin/etcd) $(LOAD)
 
 # PARTS='guards million' measures only those; test/load/figures.sh has the names.
-figures: build ## most figures of docs/operate/performance.md, in 40 minutes on an idle machine
+figures: build ## most figures of docs/internals/benchmarks.md, in 40 minutes on an idle machine
 	GOBIN="$(CURDIR)/bin" $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@$(OAUTH2PROXY)
 	cd test && $(GO) build -o ../bin/ ./load ./load/herd
 	GO="$(GO)" sh test/load/figures.sh $(PARTS)
@@ -309,7 +309,7 @@ scale: build ## what each command and console page costs at 50,000 and 500,000 t
 	$(GO) test ./cmd/integration/scale -run '^$$' -bench Scale -benchtime 1x -scale.program "$(CURDIR)/bin/jeton" \
 		-scale.rows '$(value ROWS)' $(if $(TOKENS),-scale.tokens $(TOKENS))
 
-bench: ## benchmarks that match BENCH, for BENCHTIME each: under 4 minutes; docs/operate/performance.md
+bench: ## benchmarks that match BENCH, for BENCHTIME each: under 4 minutes; docs/internals/benchmarks.md
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchtime $(BENCHTIME) -timeout $(TIMEOUT) $(BENCHPKGS)
 
 ##@ Installing and releasing

@@ -25,7 +25,7 @@ import (
 	"jeton/security/tokenfile"
 )
 
-// What these benchmarks measure, and what not, is in docs/operate/performance.md.
+// What these benchmarks measure, and what not, is in docs/internals/benchmarks.md.
 
 // storedTokens is how many index-backed tokens there are to authenticate with.
 const storedTokens = 200
