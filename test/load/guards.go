@@ -369,6 +369,6 @@ func (s *shop) measureDistantNodes() error {
 	if err := s.compare("distant nodes", []*guard{far}, near.subject, far.subject, protected); err != nil {
 		return err
 	}
-	atMost(1.2, percentile(far.rows[s.clients].took, 50)/percentile(near.rows[s.clients].took, 50), "median latency of known callers: nodes %v away / near", regionsApart)
+	atMost(1.2, percentile(far.rows[s.clients].took, 50)/percentile(near.rows[s.clients].took, 50), "median latency of cached callers: nodes %v away / near", regionsApart)
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 
 const (
 	catalog = "shop/catalog" // like orders, but with an outage time
-	// hangSettles is the time after which no known caller may wait for a node that hangs.
+	// hangSettles is the time after which no cached caller may wait for a node that hangs.
 	hangSettles = time.Second
 	// guardPatience is the shortest timeout for which a request could wait at a guard.
 	guardPatience = 500 * time.Millisecond
@@ -84,12 +84,12 @@ func (s *shop) measureHang(g *guard) error {
 			return err
 		}
 	}
-	fmt.Printf("\n%-34s %12s %8s %8s\n", "known callers with outage", "operations/s", "p99 ms", "max ms")
+	fmt.Printf("\n%-34s %12s %8s %8s\n", "cached callers with outage", "operations/s", "p99 ms", "max ms")
 	for _, subject := range []*subject{usual, hanging} {
 		r := subject.rows[s.clients]
 		fmt.Printf("%-34s %12.0f %8.2f %8.2f\n", subject.name, r.rate(), percentile(r.took, 99), percentile(r.took, 100))
 	}
-	atLeast(0.9, hanging.ratio(usual, s.clients), "known callers while all nodes hang / while all is well")
+	atLeast(0.9, hanging.ratio(usual, s.clients), "cached callers while all nodes hang / while all is well")
 	atMost(float64(guardPatience.Milliseconds()), percentile(hanging.rows[s.clients].took, 100), "  the slowest request after the first second, in ms")
 	return nil
 }

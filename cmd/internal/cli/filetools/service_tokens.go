@@ -53,7 +53,7 @@ func (t *serviceTokens) prepare(cmd *cobra.Command) (file string, s settings.Set
 func (t *serviceTokens) createCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:         "create ACCOUNT NAME",
-		Short:       "Create a token in the file and print its secret",
+		Short:       "Create a token in this node's service_tokens file and print its secret",
 		Args:        cobra.ArbitraryArgs,
 		RunE:        t.create,
 		Annotations: builtInAccount,
