@@ -328,6 +328,10 @@ func (f *farm) runUnattended() {
 	for _, a := range slices.Concat(f.proxies[:5], f.guards[:5]) {
 		a.Terminate()
 	}
+	f.named("no guard is connected", "team2/api, team3/api, team4/api")
+	for i := range 5 {
+		f.Must("service", "delete", serviceName(i), "--yes")
+	}
 	f.guards, f.proxies = f.guards[5:], f.proxies[5:]
 	stop = f.keepCalling()
 	f.replaceAllNodes()
