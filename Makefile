@@ -224,7 +224,7 @@ gray: ## gray failures under traffic: slow disks, bad links, no file descriptors
 	cd test && $(GO) test ./gray -vet=off -v -count 1 -timeout $(TIMEOUT) -run 'Gray/($(STORY))'
 
 releases: ## upgrade clusters of every release, built from the history; check has only the latest
-	cd test && $(GO) test ./releases -v -count 1 -timeout $(TIMEOUT)
+	cd test && $(GO) test ./releases -v -count 1 -timeout 1h
 
 ##@ With other programs
 
