@@ -143,7 +143,7 @@ func TestAManualPageHasTheHelpText(t *testing.T) {
 }
 
 func TestHelpDoesNotShowTheManCommand(t *testing.T) {
-	if o := commandtest.Jeton(t, nil, "", "--help"); strings.Contains(o.Stdout, "manual") {
+	if o := commandtest.Jeton(t, nil, "", "--help"); strings.Contains(o.Stdout, "\n  man ") {
 		t.Error(o.Stdout)
 	}
 	commandtest.Jeton(t, nil, "", "man").Expect(t, exit.Usage, "", "DIRECTORY is missing")
