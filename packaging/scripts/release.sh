@@ -8,13 +8,7 @@ export LC_ALL=C TZ=UTC
 
 fail() { echo "No release was made: $1" >&2; exit 1; }
 sign() { ssh-keygen -q -Y sign -n jeton-release -f "$key" "$1"; }
-
-# pack OWNER ARGUMENT… is tar without the times, owners and file order of this machine.
-pack() {
-	owner=$1
-	shift
-	tar --format ustar --sort name --mtime "$created" --mode u=rwX,go=rX,a-s --numeric-owner --owner "$owner" --group "$owner" "$@"
-}
+pack() { sh packaging/scripts/pack.sh "$created" "$@"; }
 
 # image ARCH prints the image of packaging/image/Dockerfile in the format of `docker save`. It uses
 # no container engine, because engines put times and random ids into an image.

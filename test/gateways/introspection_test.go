@@ -13,8 +13,7 @@ import (
 func TestModOAuth2RefusesARevokedTokenOnlyWithoutItsCache(t *testing.T) {
 	slow(t)
 	need(t, "apache2", apacheModules+"mod_oauth2.so")
-	_, documented, _ := strings.Cut(testkit.ReadFile(t, "../../docs/call/oauth.md"), "```apache\n")
-	documented, _, _ = strings.Cut(documented, "```")
+	documented := testkit.ReadCodeBlock(t, "../../docs/call/oauth.md", "Introspect a token", "apache")
 	s := newSite(t, 1, nodetest.Options{Settings: []string{story.TokenServiceOn}})
 	documented = strings.NewReplacer("http://127.0.0.1:9200", s.Nodes[0].URL(), "http://127.0.0.1:8080", s.service,
 		"ORDERS", s.create(t, orders), "shop/web", "apps/ci").Replace(documented)

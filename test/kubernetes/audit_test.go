@@ -55,19 +55,13 @@ func packageChart(t *testing.T) string {
 	dir := t.TempDir()
 	run(t, "", "sh", "-ec", `cp -R packaging docker-compose.yml "$0"
 		sh packaging/scripts/stamp.sh "$0" jeton-test 0.0.0-packaged 01234567
-		tar --format ustar --sort name --mode u=rwX,go=rX,a-s --numeric-owner --owner 0 --group 0 \
-			--create --gzip -f "$0/jeton.tgz" -C "$0/packaging/helm" jeton`, dir)
+		sh packaging/scripts/pack.sh now 0 --create --gzip -f "$0/jeton.tgz" -C "$0/packaging/helm" jeton`, dir)
 	return filepath.Join(dir, "jeton.tgz")
 }
 
 // auditValues returns the name of a file with the manual's values for the sidecar.
 func auditValues(t *testing.T) string {
 	t.Helper()
-	_, section, _ := strings.Cut(testkit.ReadFile(t, "../../docs/operate/kubernetes.md"), "## Ship the audit log")
-	_, block, _ := strings.Cut(section, "```yaml\n")
-	values, _, found := strings.Cut(block, "```")
-	if !found {
-		t.Fatal("the manual has no values for the sidecar")
-	}
+	values := testkit.ReadCodeBlock(t, "../../docs/operate/kubernetes.md", "Ship the audit log", "yaml")
 	return save(t, strings.ReplaceAll(values, "registry.example/busybox:1.35", "jeton-test:busybox"))
 }

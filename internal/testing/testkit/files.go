@@ -55,3 +55,14 @@ func ReadSection(t *testing.T, path, heading string) string {
 	section, _, _ = strings.Cut(section, "\n## ")
 	return section
 }
+
+// ReadCodeBlock returns the first code block of a language in the section that ReadSection returns.
+func ReadCodeBlock(t *testing.T, path, heading, language string) string {
+	t.Helper()
+	_, rest, _ := strings.Cut(ReadSection(t, path, heading), "```"+language+"\n")
+	block, _, ok := strings.Cut(rest, "```")
+	if !ok {
+		t.Fatalf("the section %q of %s has no %s block", heading, path, language)
+	}
+	return block
+}
