@@ -2,6 +2,7 @@ package gateways
 
 import (
 	"cmp"
+	"debug/buildinfo"
 	"flag"
 	"fmt"
 	"os"
@@ -54,13 +55,22 @@ func (g group) run(t *testing.T, d *deployment) {
 // caddyIsNew reports whether the Caddy on PATH has the results of atNewCaddy.
 func caddyIsNew(t *testing.T) bool {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "caddy", "version").Output()
+	caddy := exec.CommandContext(t.Context(), "caddy", "version")
+	out, err := caddy.Output()
 	if err != nil {
 		t.Fatal(err)
 	}
+	version := strings.TrimSpace(string(out))
+	if version == "unknown" { // a Caddy from `go install` has its version only in its build information
+		build, err := buildinfo.ReadFile(caddy.Path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		version = build.Main.Version
+	}
 	var major, minor, patch int
-	if _, err := fmt.Sscanf(strings.TrimPrefix(string(out), "v"), "%d.%d.%d", &major, &minor, &patch); err != nil {
-		t.Fatalf("caddy version printed %q: %v", out, err)
+	if _, err := fmt.Sscanf(strings.TrimPrefix(version, "v"), "%d.%d.%d", &major, &minor, &patch); err != nil {
+		t.Fatalf("Caddy has the version %q: %v", version, err)
 	}
 	return slices.Compare([]int{major, minor, patch}, []int{2, 11, 5}) >= 0
 }
