@@ -11,7 +11,8 @@ import (
 )
 
 // Tests use portCount ports from firstPort, and reserve them with as many ports after those.
-const firstPort, portCount = 10_000, 11_000
+// Browsers refuse the port 10080, and Linux chooses ports from 32768.
+const firstPort, portCount = 10_100, 11_000
 
 // Each process begins at a different port.
 var (

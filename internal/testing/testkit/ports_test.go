@@ -19,3 +19,13 @@ func TestFreePortsStayReservedWhileNobodyListens(t *testing.T) {
 		}
 	})
 }
+
+func TestFreePortsOmitThePortsThatBrowsersRefuse(t *testing.T) {
+	const highestRefused = 10_080
+	Virtual(t, func(t *testing.T) {
+		portsTried.Store(int64(portCount - portOffset%portCount)) // the search begins at the lowest port
+		if port := FreePorts(t, 1); port <= highestRefused {
+			t.Errorf("got the port %d, want one above %d", port, highestRefused)
+		}
+	})
+}
