@@ -40,7 +40,9 @@ type checkedLog struct {
 	// required is set once everything in the file has a checksum.
 	required atomic.Bool
 
-	mu          sync.Mutex // held by every write, and guards the fields below
+	// mu guards the fields below. Every transaction holds it, even a read, so that no transaction is waiting for
+	// bbolt's locks when another one panics.
+	mu          sync.Mutex
 	checksums   bool       // whether writes add them
 	end         *endRecord // nil until checksums are required
 	transaction uint64     // the last one that bbolt has committed; 0 if that is not known
@@ -120,44 +122,6 @@ func (l *checkedLog) FirstIndex() (uint64, error) { return l.bounds.Load().first
 
 // LastIndex implements raft.LogStore.
 func (l *checkedLog) LastIndex() (uint64, error) { return l.bounds.Load().last, nil }
-
-// GetLog implements raft.LogStore.
-func (l *checkedLog) GetLog(index uint64, entry *raft.Log) error {
-	err := l.read(index, entry)
-	if integrity.IsDamage(err) { // or a concurrent write has just removed the entry
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		return l.notice(l.read(index, entry))
-	}
-	return err
-}
-
-// notice records an error that is damage, and returns it.
-func (l *checkedLog) notice(err error) error {
-	if damage, is := errors.AsType[*integrity.Damage](err); is {
-		l.noticed.CompareAndSwap(nil, damage)
-	}
-	return err
-}
-
-func (l *checkedLog) read(index uint64, entry *raft.Log) error {
-	if !l.bounds.Load().has(index) {
-		return raft.ErrLogNotFound
-	}
-	return l.use(func() error {
-		required := l.required.Load() // first, because the entry may be about to get its checksum
-		*entry = raft.Log{}
-		if l.bolt.GetLog(index, entry) != nil {
-			return integrity.Damaged(l.path, entryError(index, errMissing))
-		}
-		if err := checkEntry(index, entry, required); err != nil {
-			return integrity.Damaged(l.path, entryError(index, err))
-		}
-		return nil
-	})
-}
-
-var errMissing = errors.New("it is missing or cannot be decoded")
 
 // StoreLog implements raft.LogStore.
 func (l *checkedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
@@ -293,7 +257,7 @@ func (l *checkedLog) set(key, value []byte) error {
 }
 
 // close releases the file and its lock. After a panic it bypasses bbolt, and the mapping stays until the process
-// exits. It never returns if a write was waiting for bbolt's locks during that panic.
+// exits.
 func (l *checkedLog) close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

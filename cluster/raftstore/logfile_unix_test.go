@@ -3,7 +3,9 @@
 package raftstore
 
 import (
+	"bytes"
 	"os"
+	"sync"
 	"testing"
 	"time"
 
@@ -71,5 +73,57 @@ func TestCloseUnlocksTheLogAfterAPanic(t *testing.T) {
 			must(t, err)
 			must(t, reopened.Close())
 		})
+	}
+}
+
+func TestDamageUnderLoadLeavesNoCallWaiting(t *testing.T) {
+	t.Parallel()
+	for name, damage := range metaDamage {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			for range 20 {
+				s, file := openToDamage(t)
+				read := func() error { return s.file.GetLog(1, new(raft.Log)) }
+				write := func() error { return s.SetOwner("node-1") }
+				var begun, ended sync.WaitGroup
+				for _, call := range []func() error{read, read, write} {
+					begun.Add(1)
+					ended.Go(func() {
+						err := call()
+						begun.Done()
+						for !integrity.IsDamage(err) && t.Context().Err() == nil {
+							err = call()
+						}
+					})
+				}
+				begun.Wait()
+				must(t, damage(file))
+				mustReturn(t, "a read or a write", ended.Wait)
+				mustReturn(t, "Close", func() { _ = s.Close() })
+			}
+		})
+	}
+}
+
+func TestNoReadWaitsForAStalledWrite(t *testing.T) {
+	t.Parallel()
+	// A log of one entry has no page of its own, and the longest log has three levels of pages.
+	for _, length := range []uint64{1, 5, 1000} {
+		s := openWithChecksums(t, t.TempDir())
+		var entries []*raft.Log
+		for i := range length {
+			entries = append(entries, entryOf(1+i, []int{0, 300, 1500, 9000}[i%4]))
+		}
+		must(t, s.file.StoreLogs(entries))
+		s.file.mu.Lock() // as a write does
+		t.Cleanup(s.file.mu.Unlock)
+		for _, want := range entries {
+			var got raft.Log
+			var err error
+			mustReturn(t, "a read", func() { err = s.file.GetLog(want.Index, &got) })
+			if err != nil || !bytes.Equal(got.Data, want.Data) || got.Extensions != nil {
+				t.Fatalf("entry %d of %d was read as %+v, %v", want.Index, length, got, err)
+			}
+		}
 	}
 }

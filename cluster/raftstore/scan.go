@@ -101,7 +101,7 @@ func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
 			s.values[string(key)], s.broken = value, cmp.Or(s.broken, problem)
 			return true
 		},
-		"logs": func(key, value []byte) bool {
+		logsBucket: func(key, value []byte) bool {
 			s.readEntry(key, value)
 			_, err = pace.Write(value)
 			return err == nil
@@ -122,7 +122,7 @@ func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
 // keepEntriesOf passes the intact entries of a further tree to keep, and ignores that tree's damage.
 func (s *scan) keepEntriesOf(file *os.File, size int64, tree boltfile.Meta) {
 	scratch := *s
-	_ = boltfile.Walk(file, size, tree, map[string]boltfile.Visit{"logs": func(key, value []byte) bool {
+	_ = boltfile.Walk(file, size, tree, map[string]boltfile.Visit{logsBucket: func(key, value []byte) bool {
 		scratch.readEntry(key, value)
 		return true
 	}})

@@ -86,6 +86,9 @@ func Open(dir string, logger hclog.Logger) (*Store, error) {
 // logFile holds the log, and Raft's term and vote.
 const logFile = "raft.db"
 
+// logsBucket is where raft-boltdb keeps the entries.
+const logsBucket = "logs"
+
 // keptSnapshots is how many snapshots a store has at most.
 const keptSnapshots = 2
 

@@ -90,7 +90,7 @@ func Walk(file io.ReaderAt, size int64, m Meta, buckets map[string]Visit) error 
 	if m.pageSize == 0 {
 		return errors.New("no meta page is valid")
 	}
-	w := &walker{file: file, pageSize: m.pageSize, seen: make([]bool, min(m.pages, uint64(size/m.pageSize))), pages: m.pages}
+	w := newWalker(file, size, m)
 	found := 0
 	w.tree(m.root, nil, nil, bucketElement, func(name, value []byte) bool {
 		if visit, known := buckets[string(name)]; known && len(value) >= bucketHeader {
@@ -107,13 +107,49 @@ func Walk(file io.ReaderAt, size int64, m Meta, buckets map[string]Visit) error 
 	return w.err
 }
 
+// ErrChanged means that a transaction was committed during a Get, which can be repeated.
+var ErrChanged = errors.New("the file has changed")
+
+// Get returns the value of a key in a bucket, or nil. bbolt may be writing to the file meanwhile.
+func Get(file io.ReaderAt, bucket string, key []byte) (value []byte, err error) {
+	m, err := ReadMeta(file)
+	if err != nil {
+		return nil, err
+	}
+	w := newWalker(file, int64(m.Size()), m)
+	w.tree(m.root, nil, nil, bucketElement, func(name, header []byte) bool {
+		if string(name) != bucket || len(header) < bucketHeader {
+			return true
+		}
+		w.from = key
+		w.bucket(header, func(visited, stored []byte) bool {
+			if bytes.Equal(visited, key) {
+				value = stored
+			}
+			return bytes.Compare(visited, key) > 0
+		})
+		return false
+	})
+	// bbolt reuses the pages of a tree only after it has committed the next tree.
+	if now, err := ReadMeta(file); err != nil || now != m {
+		return nil, ErrChanged
+	}
+	return value, w.err
+}
+
 type walker struct {
 	file     io.ReaderAt
 	pageSize int64
 	pages    uint64 // that the meta page counts
-	seen     []bool // by id, for the pages that the file has
+	present  uint64 // pages that the file has
+	seen     map[uint64]bool
+	from     []byte // unless it is nil, pages that have only higher keys are skipped
 	ended    bool
 	err      error
+}
+
+func newWalker(file io.ReaderAt, size int64, m Meta) *walker {
+	return &walker{file: file, pageSize: m.pageSize, pages: m.pages, present: uint64(size / m.pageSize), seen: map[uint64]bool{}}
 }
 
 func (w *walker) fail(err error) { w.err = cmp.Or(w.err, err) }
@@ -153,7 +189,9 @@ func (w *walker) tree(id uint64, first, limit []byte, flags uint32, visit Visit)
 		w.leaves(elements, visit)
 	default:
 		for i := len(elements) - 1; i >= 0 && !w.ended; i-- {
-			w.tree(elements[i].child, elements[i].key, limit, flags, visit)
+			if w.from == nil || bytes.Compare(elements[i].key, w.from) <= 0 {
+				w.tree(elements[i].child, elements[i].key, limit, flags, visit)
+			}
 			limit = elements[i].key
 		}
 	}
@@ -194,7 +232,7 @@ func (w *walker) claim(id uint64) error {
 	switch {
 	case id < 2 || id >= w.pages:
 		return fmt.Errorf("page %d is out of range", id)
-	case id >= uint64(len(w.seen)):
+	case id >= w.present:
 		return readError(id, io.EOF)
 	case w.seen[id]:
 		return fmt.Errorf("page %d is used twice", id)
