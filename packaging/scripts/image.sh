@@ -11,8 +11,10 @@ if ! answer=$("$engine" info 2>&1); then
 fi
 
 commit=$(sh packaging/scripts/version.sh commit 2>/dev/null) || true # a source archive has no commit
-context=bin/image
-rm -rf "$context"
+# The context is in the checkout, because an engine in a sandbox may not see /tmp.
+mkdir -p bin
+context=$(mktemp -d bin/image.XXXXXX)
+trap 'rm -rf "$context"' EXIT
 mkdir -p "$context/empty" "$context/doc"
 CGO_ENABLED=0 GOOS=linux "${GO:-go}" build -trimpath -ldflags "-X main.version=$version -X main.commit=$commit" -o "$context/jeton" ./cmd/jeton
 chmod 0755 "$context/jeton"
