@@ -105,7 +105,7 @@ func TestDamageUnderLoadLeavesNoCallWaiting(t *testing.T) {
 	}
 }
 
-func TestNoReadWaitsForAStalledWrite(t *testing.T) {
+func TestEntriesAreReadDuringAStalledWrite(t *testing.T) {
 	t.Parallel()
 	// A log of one entry has no page of its own, and the longest log has three levels of pages.
 	for _, length := range []uint64{1, 5, 1000} {

@@ -26,12 +26,13 @@ func (l *checkedLog) GetLog(index uint64, entry *raft.Log) error {
 	return l.notice(l.read(index, entry))
 }
 
-const unlockedReads = 3
+// unlockedAttempts is small, because a lookup is much shorter than the time between two commits.
+const unlockedAttempts = 3
 
-// readUnlocked reads an entry without bbolt, and reports whether it has found the entry intact. A failure proves
-// no damage, because a concurrent write may have removed the entry.
+// readUnlocked reads an entry without bbolt, and reports whether it has found the entry intact. A failure does
+// not prove damage, because a concurrent write may have removed the entry.
 func (l *checkedLog) readUnlocked(index uint64, entry *raft.Log) bool {
-	for range unlockedReads {
+	for range unlockedAttempts {
 		value, err := boltfile.Get(l.file, logsBucket, binary.BigEndian.AppendUint64(nil, index))
 		if errors.Is(err, boltfile.ErrChanged) {
 			continue

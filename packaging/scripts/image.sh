@@ -15,6 +15,7 @@ commit=$(sh packaging/scripts/version.sh commit 2>/dev/null) || true # a source 
 mkdir -p bin
 context=$(mktemp -d bin/image.XXXXXX)
 trap 'rm -rf "$context"' EXIT
+trap 'exit 1' HUP INT TERM
 mkdir -p "$context/empty" "$context/doc"
 CGO_ENABLED=0 GOOS=linux "${GO:-go}" build -trimpath -ldflags "-X main.version=$version -X main.commit=$commit" -o "$context/jeton" ./cmd/jeton
 chmod 0755 "$context/jeton"

@@ -107,7 +107,7 @@ func Walk(file io.ReaderAt, size int64, m Meta, buckets map[string]Visit) error 
 	return w.err
 }
 
-// ErrChanged means that a transaction was committed during a Get, which can be repeated.
+// ErrChanged means that the file may have changed during a Get. The caller can retry.
 var ErrChanged = errors.New("the file has changed")
 
 // Get returns the value of a key in a bucket, or nil. bbolt may be writing to the file meanwhile.
@@ -124,7 +124,7 @@ func Get(file io.ReaderAt, bucket string, key []byte) (value []byte, err error) 
 		w.from = key
 		w.bucket(header, func(visited, stored []byte) bool {
 			if bytes.Equal(visited, key) {
-				value = stored
+				value = bytes.Clone(stored)
 			}
 			return bytes.Compare(visited, key) > 0
 		})
