@@ -159,6 +159,8 @@ busy: ## the packages whose stories use virtual time, beside 20 busy loops, neve
 	sh tools/lint/busy.sh $(GO) test -vet=off -count 1 -timeout 1h $(VIRTUAL)
 
 # With more stories at a time, nodes under the race detector miss their heartbeats on two cores.
+# Without -short, the stories of one package can wait for the real clock for more than 15 minutes.
+race: TIMEOUT := $(if $(SHORT),$(TIMEOUT),1h)
 race: ## all package tests with the race detector; a check runs the short ones of the concurrent packages
 	CGO_ENABLED=1 $(REPORT) $(GO) test -vet=off -race $(SHORT) -parallel 4 -timeout $(TIMEOUT) $(RACED)
 

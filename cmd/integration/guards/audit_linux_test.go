@@ -72,6 +72,7 @@ func (a *audited) search(until time.Time) (complete bool, body string) {
 func TestNoSearchIsCompleteWithoutTheCallsOfAGuard(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "its waits would really take minutes")
 	stopNode := func(a *audited) { a.c.Nodes[0].Stop(); a.awaitOutage(); a.begin() }
 	cutOff := func(a *audited) { a.cut.Store(allNodes); a.awaitOutage(); a.begin() }
 	restart := func(a *audited) { a.c.Nodes[0].RestartAtSameAddress(); a.c.WaitReady() }

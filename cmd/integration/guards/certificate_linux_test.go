@@ -147,6 +147,7 @@ func TestTheFleetReportsTroubleWithCertificatesBeforeCallersNotice(t *testing.T)
 func TestANodeWithoutALeaseSignsOnlyUntilTheEndOfTheOutageTime(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "auth.timeout is longer than a guard waits")
 	for _, mode := range []string{"lease", "available"} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()

@@ -298,6 +298,7 @@ func TestAnAccessTokenThatWasValidWhenTheOutageBeganStaysValid(t *testing.T) {
 func TestAGuardBecomesReadyAtANodeWithoutAMajority(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "auth.timeout is longer than a guard waits")
 	for name, choose := range map[string]func(*testing.T, *nodetest.Node){
 		"outage": func(t *testing.T, n *nodetest.Node) { story.Must(t, n, http.MethodPut, guardedPath, outlastsAnHour) },
 		"available": func(t *testing.T, n *nodetest.Node) {

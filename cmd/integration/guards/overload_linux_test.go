@@ -304,6 +304,7 @@ func TestProtectLeavesANodeThatHangsWithoutLosingACall(t *testing.T) {
 func TestRequestsThatNoNodeCanDecideDoNotBlockThoseThatOneCan(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "auth.timeout is longer than a guard waits")
 	testkit.Virtual(t, func(t *testing.T) {
 		c, web := withService(t, 3, `{"outage":"1h","allow":{"all":{"accounts":["*/*"]}}}`)
 		g, nodes := startBusyGuard(t, c)

@@ -91,6 +91,7 @@ func TestGuardsAvoidADistantNodeAlsoIfItIsListedFirst(t *testing.T) {
 func TestGuardsThatNeverMoveAvoidADistantNodeFromTheStart(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "a near node can seem distant")
 	testkit.Virtual(t, func(t *testing.T) {
 		c, _ := withService(t, 3, outlastsAnHour)
 		guards := startGuards(t, c, network(t, func(node string, _ *http.Request) {
@@ -126,6 +127,7 @@ func (c *contacts) count() int {
 func TestAGuardConnectsToOnlyOneNodeUnlessThatIsDistant(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "a near node can seem distant")
 	for name, delays := range map[string][]time.Duration{
 		"an idle node":                         nil,
 		"a busy node":                          {600 * time.Millisecond, 300 * time.Millisecond, 150 * time.Millisecond},

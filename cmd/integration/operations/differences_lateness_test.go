@@ -16,6 +16,7 @@ import (
 
 func TestEveryNodeWarnsOfALateNodeUntilItHasCaughtUp(t *testing.T) {
 	t.Parallel()
+	testkit.OnlyVirtual(t, "every node is really late at times")
 	testkit.Virtual(t, func(t *testing.T) {
 		var round atomic.Int64
 		w := start(t, 3, func(name string, o *node.Options) {

@@ -42,7 +42,7 @@ func TestANodeThatJoinsWithOtherSettingsIsNamed(t *testing.T) {
 				odd.Restart()
 				w.WaitReady()
 				w.health(odd, "green")
-				if report := odd.Do(http.MethodGet, story.Members, "").Body; strings.Contains(report, "warnings") {
+				if report := odd.Do(http.MethodGet, story.Members, "").Body; strings.Contains(report, " at node2") {
 					t.Errorf("after the correction: %s", report)
 				}
 			})

@@ -34,6 +34,7 @@ func (w *world) leap(d time.Duration) {
 // startSkipping starts three nodes. skip lets time pass at once on all machines, also on their boot clocks.
 func startSkipping(t *testing.T) (w *world, skip func(time.Duration)) {
 	t.Helper()
+	testkit.OnlyVirtual(t, "the boot clock is real and cannot skip")
 	var skipped atomic.Int64
 	return start(t, 3, func(_ string, o *node.Options) {
 		wall, boot := o.Now, o.Machine.Clock

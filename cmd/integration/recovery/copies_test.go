@@ -56,6 +56,7 @@ func (p partition) DialContext(ctx context.Context, network, address string) (ne
 func TestTheOnlyNodeThatRemembersARevocationReportsTheRollback(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "there is no simulated network to disturb")
 	testkit.Virtual(t, func(t *testing.T) {
 		var isolated atomic.Pointer[nodetest.Node]
 		s := newSite(t, 3, func(o *node.Options) {

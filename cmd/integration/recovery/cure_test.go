@@ -42,6 +42,7 @@ func TestALeaderNeverSendsADamagedEntryAndCuresItsLog(t *testing.T) {
 func TestALeaderReplacesItsDamagedSnapshotSoThatANodeCanJoin(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "a regular snapshot can replace the damaged one first")
 	for how, damage := range map[string]func(s *site, dir string){
 		"state":    func(s *site, dir string) { story.FlipIn(s.t, filepath.Join(dir, "state.bin"), keptName) },
 		"metadata": func(s *site, dir string) { story.FlipIn(s.t, filepath.Join(dir, "meta.json"), `"Suffrage":0`) },

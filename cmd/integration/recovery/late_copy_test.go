@@ -14,6 +14,7 @@ import (
 func TestALogThatReturnsAfterItsRepairCostsOneMoreRepair(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "it cannot wait until the nodes are idle")
 	halve := func(log string) error { return os.Truncate(log, 8192) }
 	overwrite := func(s *site, log, old string) { s.must(os.WriteFile(log, []byte(old), 0o600)) }
 	for how, c := range map[string]struct {
@@ -60,6 +61,7 @@ func TestALogThatReturnsAfterItsRepairCostsOneMoreRepair(t *testing.T) {
 
 func TestALogThatReturnsDuringItsRepairCostsOneMoreRepair(t *testing.T) {
 	t.Parallel()
+	testkit.OnlyVirtual(t, "it cannot wait until the nodes are idle")
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newSite(t, 3, withoutSnapshots)
 		s.revoke()

@@ -47,6 +47,7 @@ func (s *site) ids() (ids string) {
 func TestRunningNodesResumeOnceTheirFaultHasPassed(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "it cannot wait until the nodes are idle")
 	for how, strike := range map[string]func(*site, *nodetest.Node) (pass func()){
 		"raft unmounted":  (*site).unmount,
 		"raft moved":      func(s *site, n *nodetest.Node) func() { return s.moveAway(filepath.Dir(story.LogFile(n))) },
@@ -217,6 +218,7 @@ func TestANodeThatHasResumedStillErasesItselfWhenItIsRemoved(t *testing.T) {
 
 func TestANodeThatStartedBeforeItsVolumeWasMountedLeavesTheVolumeAlone(t *testing.T) {
 	t.Parallel()
+	testkit.OnlyVirtual(t, "it cannot wait until the nodes are idle")
 	const exits = "now has the files of a different node"
 	for how, run := range map[string]func(s *site, n *nodetest.Node, mount func()) error{
 		"it has created a cluster": func(s *site, n *nodetest.Node, mount func()) error {
@@ -261,6 +263,7 @@ func TestANodeThatStartedBeforeItsVolumeWasMountedLeavesTheVolumeAlone(t *testin
 func TestANodeIsNotRepairedBelowTheMountPointOfItsDataDirectory(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "it cannot wait until the nodes are idle")
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newSite(t, 3, withoutSnapshots)
 		s.revoke()

@@ -94,6 +94,7 @@ func (d slowDials) DialContext(ctx context.Context, network, address string) (ne
 // A repair records that the old id decides nothing by an outage time, which is untrue of a node that has resumed.
 func TestTheLeaderDropsARepairWhoseNodeItHasHeardFromMeanwhile(t *testing.T) {
 	t.Parallel()
+	testkit.OnlyVirtual(t, "there is no simulated network to disturb")
 	testkit.Virtual(t, func(t *testing.T) {
 		var silent atomic.Pointer[string]
 		s := newSite(t, 3, func(o *node.Options) {

@@ -1,7 +1,9 @@
 package recovery_test
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -98,7 +100,13 @@ func TestARunningNodeWhoseLogIsLostRepairsItselfAndStaysAlive(t *testing.T) {
 					id := n.ID()
 					damage(s, n)
 					testkit.Eventually(t, "the repair", func() bool {
-						story.WantStatus(t, http.StatusOK, n.Do(http.MethodGet, "/livez", "", nodetest.Header("Connection", "close")), "/livez")
+						once := nodetest.Header("Connection", "close")
+						answer, err := n.Try(http.MethodGet, "/livez", "", once)
+						if errors.Is(err, io.EOF) { // a server that hands over its port drops a request that it is just reading
+							answer, err = n.Try(http.MethodGet, "/livez", "", once)
+						}
+						s.must(err)
+						story.WantStatus(t, http.StatusOK, answer, "/livez")
 						return n.ID() != id
 					})
 					s.awaitRepair(n, id)

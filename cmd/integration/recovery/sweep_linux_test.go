@@ -13,6 +13,7 @@ import (
 
 func TestADamagedDirectoryWithAnUnreadablePageStartsOrSaysThatItIsDamaged(t *testing.T) {
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "the story gets no temporary directory of its own on the disk")
 	forEachDirectory(t, func(t *testing.T, prepare func(*testing.T) *site) {
 		disktest.InNamespace(t, func(t *testing.T) {
 			disk := disktest.Btrfs(t)

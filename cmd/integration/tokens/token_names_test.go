@@ -18,6 +18,7 @@ import (
 
 func TestUnusedTokensAreRevokedFromEveryFormOfTheirList(t *testing.T) {
 	t.Parallel()
+	testkit.OnlyVirtual(t, "its wait would really take an hour")
 	testkit.Virtual(t, func(t *testing.T) {
 		admin := commandtest.NewOperator(t).WithAccounts("a/one", "b/table", "c/csv")
 		story.AccountWithTokens(t, admin.Node, "d/imported", 1)

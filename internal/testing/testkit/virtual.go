@@ -51,6 +51,14 @@ func Virtual(t *testing.T, story func(t *testing.T)) {
 	}
 }
 
+// OnlyVirtual skips the test if Virtual would use the real clock. The reason says what would go wrong.
+func OnlyVirtual(t testing.TB, reason string) {
+	t.Helper()
+	if RealTime {
+		t.Skip("the race detector is on, so " + reason)
+	}
+}
+
 // startSignals starts the goroutines of os/signal, which the first command would start within virtual
 // time. They never count as waiting there.
 var startSignals = sync.OnceFunc(func() {
