@@ -11,6 +11,7 @@ import (
 
 func TestADeletionThatRunsOutOfTimeSaysHowToContinue(t *testing.T) {
 	t.Parallel()
+	testkit.OnlyVirtual(t, "a batch can take longer than the request may")
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.StartWith(t, 3, nodetest.Options{Gates: true, Settings: []string{"request.timeout=1s"}})
 		n := c.Follower()

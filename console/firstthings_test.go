@@ -155,6 +155,7 @@ func TestAnApplyAndRoutineLoginsLeaveRoomOnTheAuditPage(t *testing.T) {
 
 func TestAServicesPageBeginsWithItsStateAndItsCallers(t *testing.T) {
 	t.Parallel()
+	testkit.OnlyVirtual(t, "its waits would really take minutes")
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t, `{"url":"https://orders.example","outage":"1h","allow":{"web":{"accounts":["shop/web"]}}}`)
 		s.kim.misses(ordersPage, "in the last hour")

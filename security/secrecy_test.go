@@ -77,7 +77,7 @@ func (w *world) expectLogged(texts ...string) {
 // every refusal is a documented one.
 func FuzzAuthenticate(f *testing.F) {
 	for _, header := range []string{
-		"", " ", "Basic", "Basic ", "Bearer ", "bearer x", "ApiKey aWQ6a2V5", "Digest x=y",
+		"", " ", "Basic", "Basic ", "Bearer ", "bearer x", "ApiKey aWQ6a2V5", "Digest x=y", "X0a000000000000000000",
 		basic("elastic", "changeme"), basic("", ""), basic("elastic:", ":"), basic("\x00", "\xff"),
 		bearer(fleet, "token1", "supersecret"), bearer(fleet, "token1", "short"), bearer("elastic/kibana", "on-file", "a wrong secret"),
 		bearer(fleet, "on-file", "a wrong secret"), "Bearer AAEAAWVsYXN0aWMvZmxlZXQvdG9rZW4hOnN1cGVyc2VjcmV0",
@@ -90,6 +90,10 @@ func FuzzAuthenticate(f *testing.F) {
 	n.create("token1")
 	f.Fuzz(func(t *testing.T, header string) {
 		err := n.withoutHashing(header) // a fuzzer has no time for slow hashes
+		// What looks like an imported key needs a round, for which withoutHashing leaves no time.
+		if errors.Is(err, ErrNoLeader) {
+			_, err = n.Authenticate(t.Context(), header, "")
+		}
 		var refused *AuthenticationError
 		if !errors.As(err, &refused) && !errors.Is(err, ErrOverloaded) {
 			t.Errorf("%q: %v", header, err)

@@ -45,6 +45,10 @@ func TestAMistakeInTheFileIsNamedWithItsLine(t *testing.T) {
 
 func TestAHostileFileIsRefusedInLittleMemory(t *testing.T) {
 	const depth = 9000 // below the limit of the YAML library
+	limit := uint64(64 << 20)
+	if testkit.RealTime { // the race detector makes the program allocate more
+		limit *= 2
+	}
 	aliases := "node.name: [&a [x, x]"
 	for c := 'b'; c <= 'z'; c++ {
 		aliases += ", &" + string(c) + " [" + strings.Repeat("*"+string(c-1)+", ", 9) + "]"
@@ -61,7 +65,7 @@ func TestAHostileFileIsRefusedInLittleMemory(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		_, _, err := load(t, file, nil, nil, fakeMachine())
 		runtime.ReadMemStats(&after)
-		if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || len(err.Error()) > 500 || allocated > 64<<20 {
+		if allocated := after.TotalAlloc - before.TotalAlloc; err == nil || len(err.Error()) > 500 || allocated > limit {
 			t.Errorf("%s: %d MiB, %.500v", name, allocated>>20, err)
 		}
 	}

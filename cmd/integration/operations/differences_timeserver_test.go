@@ -96,6 +96,9 @@ func TestAWrongTimeServerDeletesNothing(t *testing.T) {
 
 				w.setAllClocks(wrong)
 				w.reports(w.Follower(), says, "365 days", "24 hours")
+				for _, n := range w.Nodes {
+					w.logs(n, says) // until then, the node would date a join token by the previous time
+				}
 				w.upkeepRuns(w.Leader())
 				restarted := w.Follower()
 				restarted.Stop()

@@ -12,6 +12,7 @@ import (
 
 func TestEveryNodeNamesAMemberWithABadLinkUntilItIsRepaired(t *testing.T) {
 	t.Parallel()
+	testkit.OnlyVirtual(t, "the delays of the links are not exact")
 	testkit.Virtual(t, func(t *testing.T) {
 		w := startWithGates(t, 3)
 		for range 8 {
