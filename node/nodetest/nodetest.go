@@ -244,6 +244,10 @@ func (n *Node) options(joinToken string, more ...string) (node.Options, error) {
 // Restart starts a stopped node again.
 func (n *Node) Restart() {
 	n.c.t.Helper()
+	if n.fixed {
+		// On a busy machine, the client may not have noticed yet that the stopped node closed its connections.
+		n.c.http.CloseIdleConnections()
+	}
 	if err := n.TryStart(""); err != nil {
 		n.c.t.Fatalf("restart %s: %v", n.Name, err)
 	}

@@ -76,6 +76,7 @@ func TestGuardsSpreadOverTheNodesAndReturnToOneThatHasRestarted(t *testing.T) {
 func TestGuardsAvoidADistantNodeAlsoIfItIsListedFirst(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "a near node can seem distant")
 	testkit.Virtual(t, func(t *testing.T) {
 		c, _ := withService(t, 3, admitsEveryAccount)
 		distant := c.Nodes[0].URL()
@@ -157,6 +158,7 @@ func TestAGuardConnectsToOnlyOneNodeUnlessThatIsDistant(t *testing.T) {
 func TestGuardsLeaveADistantNodeThatWasTooBusyToBeMeasured(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
+	testkit.OnlyVirtual(t, "a near node can seem distant")
 	testkit.Virtual(t, func(t *testing.T) {
 		c, _ := withService(t, 2, admitsEveryAccount)
 		calm := time.Now().Add(time.Second)

@@ -14,6 +14,7 @@ import (
 
 func TestStatusCountsGuardsAndNamesThoseWithoutALease(t *testing.T) {
 	t.Parallel()
+	testkit.OnlyVirtual(t, "the node can stall, which excuses a guard's delay")
 	testkit.Virtual(t, func(t *testing.T) {
 		cluster := nodetest.Start(t, 1)
 		w := commandtest.OperatorAt(t, cluster.Nodes[0]).WithAccounts("shop/orders")
