@@ -17,8 +17,9 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-// budget is the time limit of a whole run.
-const budget = 8 * time.Minute
+// budget is the time limit of a whole run, which may begin by compiling the program. It leaves time
+// to remove the project within the 15 minutes of `make compose-test`.
+const budget = 12 * time.Minute
 
 // project is docker-compose.yml, started under a name of its own.
 type project struct {
