@@ -178,11 +178,12 @@ soak: ## new random runs against the reference model, for TIME=20s or RUNS=300 o
 variants: ## the simulation with each known way of getting the protocol wrong: it must find them all
 	cd test && $(GO) test -v -count 1 -timeout $(TIMEOUT) ./variants
 
+# By default, Go may spend a minute on minimizing one new input, which is longer than FUZZTIME.
 fuzz: ## every fuzz test for FUZZTIME each
 	@set -e; packages=$$($(GO) list ./...); for package in $$packages; do \
 		for name in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
 			echo "$$package $$name"; \
-			$(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) $$package; \
+			$(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 1s $$package; \
 		done; \
 	done
 
