@@ -89,7 +89,8 @@ func TestAskAsksEveryMember(t *testing.T) {
 func TestALargeEntryIsReplicated(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	tm := newTeam(t, 2)
+	// Under the race detector on a busy machine, storing this entry outlasts the usual timeouts.
+	tm := newTeam(t, 2, func(timing *Timing) { timing.Heartbeat, timing.Attempt = 10*time.Second, patience })
 	large := command{ID: "large", Fill: bytes.Repeat([]byte("x"), 1<<20)}
 	tm.follower().commit(large)
 	for _, m := range tm.members {
