@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"os/exec"
 	"os/user"
 	"path/filepath"
 	"strconv"
@@ -42,8 +43,15 @@ func TestRootKeepsAGroupsAccessToAnEnrolledDirectory(t *testing.T) {
 	t.Parallel()
 	dir, _, gid := directoryOfNobody(t)
 	env := []string{"JETON_URL=" + nodetest.Start(t, 1).Nodes[0].URL(), "JETON_PASSWORD=" + nodetest.Password}
+	// The commands become nobody, and would print an error if they could not write their coverage.
+	coverage, _, _ := directoryOfNobody(t)
+	command := func(args ...string) *exec.Cmd {
+		cmd := programtest.Command(t, args...)
+		cmd.Env = append(cmd.Env, "GOCOVERDIR="+coverage)
+		return cmd
+	}
 	enroll := func(verb string) commandtest.Outcome {
-		cmd := programtest.Command(t, "enroll", dir)
+		cmd := command("enroll", dir)
 		cmd.Stdin = strings.NewReader(commandtest.Jeton(t, env, "", "token", verb, "elastic/fleet-server/a", "--enroll").Stdout)
 		return programtest.Finish(t, cmd)
 	}
@@ -57,7 +65,7 @@ func TestRootKeepsAGroupsAccessToAnEnrolledDirectory(t *testing.T) {
 	}
 	enroll("create")
 	shareWith(gid)
-	for _, o := range []commandtest.Outcome{programtest.Finish(t, programtest.Command(t, "token", "renew", "--identity", dir)), enroll("rotate")} {
+	for _, o := range []commandtest.Outcome{programtest.Finish(t, command("token", "renew", "--identity", dir)), enroll("rotate")} {
 		if o.Code != exit.OK || o.Stderr != "" {
 			t.Errorf("%+v", o)
 		}
