@@ -15,6 +15,7 @@ import (
 
 	"jeton/internal/system/connlimit"
 	"jeton/internal/system/logthrottle"
+	"jeton/internal/system/tcpwatch"
 	"jeton/internal/system/unreachable"
 )
 
@@ -130,9 +131,18 @@ func (p *Port) Close() {
 // Raft accepts the connections that members open for Raft.
 func (p *Port) Raft() net.Listener { return p.acceptor.by[protoRaft] }
 
-// DialRaft connects to the member for Raft.
+// DialRaft connects to the member for Raft. On Linux, the connection ends if the member's machine vanishes: Raft's
+// deadline for a large snapshot is many minutes, and Raft sends that member no entries meanwhile.
 func (p *Port) DialRaft(ctx context.Context, id string) (net.Conn, error) {
-	return p.dialer.dial(ctx, id, protoRaft)
+	d := *p.dialer
+	d.tcp = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := p.dialer.tcp(ctx, network, address)
+		if err == nil {
+			tcpwatch.FailIfVanished(conn, func() { _ = conn.Close() }) // the watch ends with the connection
+		}
+		return conn, err
+	}
+	return d.dial(ctx, id, protoRaft)
 }
 
 // Ended reports whether the member's process has ended: it has no connection for Raft to

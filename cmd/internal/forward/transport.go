@@ -15,6 +15,7 @@ import (
 
 	"jeton/internal/system/machine"
 	"jeton/internal/system/rawconn"
+	"jeton/internal/system/tcpwatch"
 )
 
 const (
@@ -149,7 +150,7 @@ func (t *Transport) dial(ctx context.Context, network, address string) (net.Conn
 		return nil, ErrOwnAddress
 	}
 	open, closed := context.WithCancel(context.Background())
-	context.AfterFunc(open, failIfVanished(c))
+	context.AfterFunc(open, tcpwatch.FailIfVanished(c, func() { _ = c.SetDeadline(time.Now()) }))
 	return &upstreamConn{rawconn.Wrap(c).(halfCloser), open, closed}, nil
 }
 

@@ -19,11 +19,14 @@ import (
 // power and a different one had taken its place.
 func (s *service) vanish(t *testing.T) {
 	s.each(func(c *serviceConn) {
-		// The service would otherwise keep retransmitting, which is a sign of life.
-		testkit.Eventually(t, "the response to be acknowledged", func() bool { return tcpInfo(c.Conn.(*net.TCPConn)).Unacked == 0 })
 		raw, err := c.Conn.(*net.TCPConn).SyscallConn()
 		if err == nil {
 			_ = raw.Control(func(fd uintptr) {
+				// The service would otherwise keep retransmitting, which is a sign of life.
+				testkit.Eventually(t, "the response to be acknowledged", func() bool {
+					info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+					return err == nil && info.Unacked == 0
+				})
 				dropAll := &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
 				err = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, dropAll)
 			})

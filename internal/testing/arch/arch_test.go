@@ -326,7 +326,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster/raftstore",
-		ours:    []string{"cluster/raftstore/internal/boltfile", "internal/integrity", "cluster/peer", "internal/system/errno", "internal/system/localfile", "internal/system/logthrottle"},
+		ours:    []string{"cluster/raftstore/internal/boltfile", "internal/integrity", "cluster/peer", "internal/system/errno", "internal/system/localfile", "internal/system/logthrottle", "internal/system/longlock"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt", "github.com/hashicorp/go-hclog", "github.com/hashicorp/go-msgpack/v2", "golang.org/x/sys"},
 	},
 	{
@@ -382,7 +382,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "cluster/peer",
-		ours: []string{"internal/integrity", "internal/system/connlimit", "internal/system/localfile", "internal/system/logthrottle", "internal/system/unreachable"},
+		ours: []string{"internal/integrity", "internal/system/connlimit", "internal/system/localfile", "internal/system/logthrottle", "internal/system/tcpwatch", "internal/system/unreachable"},
 	},
 	{
 		pkg: "internal/system/unreachable",
@@ -398,8 +398,11 @@ var rules = []rule{
 		pkg: "internal/system/dnscache",
 	},
 	{
-		pkg:     "cmd/internal/forward",
-		ours:    []string{"client", "internal/system/localfile", "internal/system/rawconn"},
+		pkg:  "cmd/internal/forward",
+		ours: []string{"client", "internal/system/localfile", "internal/system/rawconn", "internal/system/tcpwatch"},
+	},
+	{
+		pkg:     "internal/system/tcpwatch",
 		foreign: []string{"golang.org/x/sys"},
 	},
 	{

@@ -1,4 +1,4 @@
-package forward
+package tcpwatch
 
 import (
 	"net"
@@ -7,13 +7,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxSilence is how long an upstream's machine may acknowledge nothing.
+// maxSilence is how long a peer's machine may acknowledge nothing.
 const maxSilence = 20 * time.Second
 
-// failIfVanished makes a connection fail once its peer has stopped acknowledging. TCP sends no keepalive while
-// it retransmits, and Linux retransmits for 15 minutes. TCP_USER_TIMEOUT would shorten that, but would also end
-// an upload that a healthy service is slow to read.
-func failIfVanished(c net.Conn) (stop func()) {
+// FailIfVanished calls fail, which must end the connection, once its peer has stopped acknowledging. TCP sends no
+// keepalive while it retransmits, and Linux retransmits for 15 minutes. TCP_USER_TIMEOUT would shorten that, but
+// would also end an upload that a healthy peer is slow to read.
+func FailIfVanished(c net.Conn, fail func()) (stop func()) {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
 		return func() {}
@@ -30,7 +30,7 @@ func failIfVanished(c net.Conn) (stop func()) {
 			return
 		}
 		_ = tcp.SetLinger(0) // a request that has failed must not arrive later
-		_ = tcp.SetDeadline(time.Now())
+		fail()
 	}
 	first := time.AfterFunc(maxSilence, check)
 	return func() { first.Stop() }
