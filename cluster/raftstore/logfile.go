@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"bytes"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -11,12 +12,13 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
-	"jeton/cluster/raftstore/internal/boltfile"
 	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/longlock"
 )
 
 // checkedLog is the log and the stable store in raft.db. It adds and verifies checksums, and never lets bbolt
@@ -27,6 +29,10 @@ type checkedLog struct {
 	file      *os.File // bbolt's descriptor, which holds the lock; on SMB, no other descriptor can read the file
 	opened    fs.FileInfo
 	snapshots *snapshotEnd
+	logger    hclog.Logger
+	// closing ends the retries of a commit. It needs no lock, because a commit holds mu while it waits.
+	closing      context.Context
+	stopRetrying context.CancelFunc
 	// noticed is damage that a read of an entry or a snapshot has met, until Verify finds the store intact.
 	noticed atomic.Pointer[integrity.Damage]
 
@@ -42,10 +48,11 @@ type checkedLog struct {
 
 	// mu guards the fields below. Every transaction holds it, even a read, so that no transaction is waiting for
 	// bbolt's locks when another one panics.
-	mu          sync.Mutex
+	mu          longlock.Mutex
 	checksums   bool       // whether writes add them
 	end         *endRecord // nil until checksums are required
 	transaction uint64     // the last one that bbolt has committed; 0 if that is not known
+	unfinished  bool       // a commit was given up, so only the next start knows what the file has
 }
 
 // bounds are the first and the last index of a log; both are 0 if it is empty.
@@ -73,35 +80,6 @@ func (l *checkedLog) use(call func() error) (err error) {
 		}
 	}()
 	return call()
-}
-
-var errOverwritten = errors.New("another program has overwritten it")
-
-// write runs one transaction. The caller holds l.mu.
-func (l *checkedLog) write(transaction func() error) error {
-	return l.use(func() error {
-		// bbolt would fall back to the older meta page, and then overwrite the evidence.
-		meta, err := boltfile.ReadMeta(l.file)
-		if failedRead(err) { // the disk may recover, as after a write that fails
-			return err
-		}
-		if err != nil {
-			return l.fail(err)
-		}
-		if l.transaction != 0 && meta.Transaction != l.transaction {
-			return l.fail(errOverwritten)
-		}
-		l.transaction = 0 // a transaction that fails may still be in the file
-		if err := transaction(); err != nil {
-			return err
-		}
-		l.transaction = meta.Transaction + 1
-		// This comes last, so that no write into a deleted file is confirmed.
-		if surelyLinked(l.file) {
-			return nil
-		}
-		return l.checkName()
-	})
 }
 
 // checkName fails unless the next start would find the open file.
@@ -137,7 +115,7 @@ func (l *checkedLog) StoreLogs(entries []*raft.Log) error {
 		entries = withChecksums(entries)
 	}
 	if err := l.write(func() error { return l.bolt.StoreLogs(entries) }); err != nil {
-		return errors.Join(err, l.readBounds())
+		return err
 	}
 	next, last := *l.bounds.Load(), entries[len(entries)-1]
 	if next.first == 0 || entries[0].Index < next.first {
@@ -160,7 +138,7 @@ func (l *checkedLog) DeleteRange(from, to uint64) error {
 		}
 	}
 	if err := l.write(func() error { return l.bolt.DeleteRange(from, to) }); err != nil {
-		return errors.Join(err, l.readBounds())
+		return err
 	}
 	switch {
 	case from <= next.first && to >= next.last:
@@ -180,21 +158,6 @@ func (l *checkedLog) readFirst(atLeast uint64) error {
 		first, err := l.bolt.FirstIndex()
 		l.bounds.Store(&bounds{max(atLeast, first), l.bounds.Load().last})
 		return err
-	})
-}
-
-// readBounds follows a write that has failed, and may have taken effect all the same.
-func (l *checkedLog) readBounds() error {
-	if l.broken.Load() != nil {
-		return nil
-	}
-	return l.use(func() error {
-		first, firstErr := l.bolt.FirstIndex()
-		last, lastErr := l.bolt.LastIndex()
-		if firstErr == nil && lastErr == nil {
-			l.bounds.Store(&bounds{first, last})
-		}
-		return errors.Join(firstErr, lastErr)
 	})
 }
 
@@ -259,6 +222,7 @@ func (l *checkedLog) set(key, value []byte) error {
 // close releases the file and its lock. After a panic it bypasses bbolt, and the mapping stays until the process
 // exits.
 func (l *checkedLog) close() error {
+	l.stopRetrying()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_ = l.end.close() // the store opens with an endFile that is behind

@@ -12,13 +12,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sync"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/longlock"
 )
 
 // The names that raft.FileSnapshotStore uses.
@@ -164,7 +164,7 @@ type checkedSnapshots struct {
 	logger hclog.Logger
 	log    *checkedLog
 	// changing is held while a snapshot is completed, and older ones are deleted.
-	changing sync.Mutex
+	changing longlock.Mutex
 }
 
 // writer returns Raft's store, for writing a snapshot. That store creates a test file, so a full disk has none. It

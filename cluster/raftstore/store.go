@@ -4,6 +4,7 @@
 package raftstore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -44,7 +45,8 @@ func New(log raft.LogStore, stable raft.StableStore, snapshots raft.SnapshotStor
 
 func newStore(log raft.LogStore, stable raft.StableStore, snapshots raft.SnapshotStore, end *snapshotEnd) (*Store, error) {
 	// The node may have crashed between a snapshot and the removal of what it replaces.
-	held, err := snapshots.List()
+	complete := snapshotStore{snapshots, log, end}
+	held, err := complete.List()
 	if err == nil && len(held) > 0 {
 		end.raise(held[0].Index)
 		err = errors.Join(dropReplaced(log, held[0].Index, held[0].Term), dropOutdated(log, held[0].Index, held[0].Term))
@@ -52,7 +54,7 @@ func newStore(log raft.LogStore, stable raft.StableStore, snapshots raft.Snapsho
 	if err != nil {
 		return nil, err
 	}
-	return &Store{Log: boundaryLog{log, snapshots}, Stable: stable, Snapshots: snapshotStore{snapshots, log, end}, end: end}, nil
+	return &Store{Log: boundaryLog{log, snapshots}, Stable: stable, Snapshots: complete, end: end}, nil
 }
 
 // SnapshotEnd returns the last index of the newest snapshot, or 0. It does not read the disk.
@@ -72,7 +74,7 @@ func Open(dir string, logger hclog.Logger) (*Store, error) {
 	if damage := found.loss(); damage != nil {
 		return nil, damage
 	}
-	file, err := openChecked(path, found)
+	file, err := openChecked(path, found, logger)
 	if err != nil {
 		return nil, err
 	}
@@ -102,6 +104,8 @@ func (s *scan) readStopped() (err error) {
 			return openError(path, err)
 		}
 		defer localfile.Unlock(file)
+		// A process that was killed during a failed commit leaves a meta page in the cache that the disk lacks.
+		dropFromCache(file)
 	} else if s.broken = lossOf(openErr); s.broken == nil {
 		return openError(path, openErr)
 	}
@@ -143,8 +147,9 @@ func openError(path string, err error) error {
 }
 
 // openChecked opens a log in which the scan has found no loss.
-func openChecked(path string, found *scan) (l *checkedLog, err error) {
-	l = &checkedLog{path: path, snapshots: new(snapshotEnd), checksums: found.required}
+func openChecked(path string, found *scan, logger hclog.Logger) (l *checkedLog, err error) {
+	l = &checkedLog{path: path, snapshots: new(snapshotEnd), logger: logger, checksums: found.required}
+	l.closing, l.stopRetrying = context.WithCancel(context.Background())
 	if l.bolt, l.file, err = openLog(path, found.size); err != nil {
 		return nil, openError(path, err)
 	}
@@ -163,6 +168,12 @@ func openWith(file *checkedLog, found *scan, logger hclog.Logger) (*Store, error
 	dir := found.dir
 	if err := os.Chmod(file.path, 0o600); err != nil {
 		return nil, err
+	}
+	// The run that renamed the newest snapshot may not have synced that name, and its entries are deleted below.
+	if found.snapshot != nil {
+		if err := localfile.SyncDir(filepath.Join(dir, snapshotsDir)); err != nil {
+			return nil, err
+		}
 	}
 	if err := errors.Join(removePartialSnapshots(dir), found.prune(file)); err != nil {
 		return nil, err

@@ -13,9 +13,21 @@ type Mutex struct {
 }
 
 // Lock waits until nobody else holds the lock, and takes it.
-func (m *Mutex) Lock() {
+func (m *Mutex) Lock() { m.slot() <- struct{}{} }
+
+// TryLock takes the lock if nobody holds it, and reports whether it did.
+func (m *Mutex) TryLock() bool {
+	select {
+	case m.slot() <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
+func (m *Mutex) slot() chan<- struct{} {
 	m.prepare.Do(func() { m.held = make(chan struct{}, 1) })
-	m.held <- struct{}{}
+	return m.held
 }
 
 // Unlock releases the lock, which must be held.

@@ -18,6 +18,7 @@ const (
 	elementSize  = 16
 	bucketHeader = 16 // root page, sequence
 	metaSummed   = 56 // the bytes of a meta page that its checksum covers
+	metaLength   = pageHeader + metaSummed + 8
 
 	minPageSize, maxPageSize = 1 << 10, 16 << 20
 
@@ -34,7 +35,16 @@ type Meta struct {
 
 	pageSize    int64
 	root, pages uint64
-	otherRoot   uint64 // of the other meta page; 0 if that page is damaged
+	otherRoot   uint64           // of the other meta page; 0 if that page is damaged
+	stored      [metaLength]byte // the rest of the page is zero
+}
+
+// Rewrite writes the meta page again, whole, so that the system need not read the page first.
+func (m Meta) Rewrite(file io.WriterAt) error {
+	page := make([]byte, m.pageSize)
+	copy(page, m.stored[:])
+	_, err := file.WriteAt(page, int64(m.Transaction%2)*m.pageSize)
+	return err
 }
 
 // Previous returns the tree from before the last transaction, which has its own copy of each page that has changed.
@@ -60,13 +70,13 @@ func ReadMeta(file io.ReaderAt) (Meta, error) {
 }
 
 func readMeta(file io.ReaderAt, id uint64, offset int64) (Meta, error) {
-	var page [pageHeader + metaSummed + 8]byte
+	var page [metaLength]byte
 	if _, err := file.ReadAt(page[:], offset); err != nil {
 		return Meta{}, readError(id, err)
 	}
 	fields, sum := page[pageHeader:], fnv.New64a()
 	_, _ = sum.Write(fields[:metaSummed]) // a hash never fails
-	m := Meta{pageSize: int64(order.Uint32(fields[8:])), root: order.Uint64(fields[16:]), pages: order.Uint64(fields[40:]), Transaction: order.Uint64(fields[48:])}
+	m := Meta{pageSize: int64(order.Uint32(fields[8:])), root: order.Uint64(fields[16:]), pages: order.Uint64(fields[40:]), Transaction: order.Uint64(fields[48:]), stored: page}
 	if order.Uint64(page[:]) != id || order.Uint16(page[8:]) != metaPage || order.Uint32(fields) != magic ||
 		order.Uint64(fields[metaSummed:]) != sum.Sum64() || m.Transaction%2 != id || m.pageSize < int64(len(page)) {
 		return Meta{}, fmt.Errorf("meta page %d is invalid", id)
