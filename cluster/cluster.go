@@ -67,7 +67,8 @@ type Cluster struct {
 	// The tasks of every node.
 	leases       *leases
 	commits      *commits
-	proposals    sync.Map // id of a leader → *proposals
+	receiver     *receiver // set by openRaft
+	proposals    sync.Map  // id of a leader → *proposals
 	announcer    *announcer
 	copyGuard    *copyGuard
 	reachability *reachability
@@ -269,6 +270,7 @@ func (c *Cluster) Close() error {
 
 func (c *Cluster) close() error {
 	c.fsm.Hurry() // Raft waits for its snapshot
+	c.store.StopRetrying()
 	err := c.raft.Shutdown().Error()
 	c.wire.close()
 	c.background.Wait()

@@ -1,6 +1,9 @@
 package cluster
 
 import (
+	"errors"
+	"io"
+
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/raftstore"
@@ -26,4 +29,28 @@ func (t deposedTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress,
 		return nil
 	}
 	return t.Transport.AppendEntries(id, to, args, resp)
+}
+
+// InstallSnapshot implements raft.Transport. It gives up once the term has ended, because the transfer would share
+// the receiver's link with the next leader's transfer, and then be refused.
+func (t deposedTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	t.c.opening.Wait()
+	return t.Transport.InstallSnapshot(id, to, args, resp, termReader{data, t.c.raft, args.Term})
+}
+
+var errDeposed = errors.New("this node no longer leads")
+
+// termReader reads until a term ends.
+type termReader struct {
+	data io.Reader
+	raft *raft.Raft
+	term uint64
+}
+
+// Read implements io.Reader.
+func (r termReader) Read(p []byte) (int, error) {
+	if r.raft.CurrentTerm() > r.term {
+		return 0, errDeposed
+	}
+	return r.data.Read(p)
 }

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"errors"
-	"io"
 
 	"github.com/hashicorp/raft"
 )
@@ -43,26 +42,26 @@ func termsAscend(m *raft.AppendEntriesRequest) bool {
 	return term <= m.Term
 }
 
-// skipSnapshot confirms a snapshot without installing it, if this node has its entries, and reports
-// whether it did. Raft installs every snapshot. It would go back to the snapshot's configuration
-// although its log has a later one, or to a state after which its log has a gap.
-func (c *Cluster) skipSnapshot(rpc raft.RPC, m *raft.InstallSnapshotRequest) bool {
+// responseWithoutInstalling returns the response to a snapshot that must not be installed, and nil for any other
+// snapshot. It refuses a snapshot from an earlier term, and confirms a snapshot whose entries this node has. Raft
+// installs every snapshot of its term. It would go back to the snapshot's configuration although its log has a later
+// one, or to a state after which its log has a gap.
+func (c *Cluster) responseWithoutInstalling(m *raft.InstallSnapshotRequest) *raft.InstallSnapshotResponse {
 	// With a heartbeat, Raft checks the sender's term. Once it responds, it has also finished the
-	// previous message, which may have been another snapshot.
+	// previous message.
 	var heartbeat raft.RPCResponse
 	select {
 	case heartbeat = <-c.giveRaft(&raft.AppendEntriesRequest{RPCHeader: m.RPCHeader, Term: m.Term}):
 	case <-c.ctx.Done():
 	}
 	response, ok := heartbeat.Response.(*raft.AppendEntriesResponse)
-	if !ok || !response.Success || !c.hasEntriesUpTo(logPosition{m.LastLogIndex, m.LastLogTerm}) {
-		return false
+	switch {
+	case !ok || m.SnapshotVersion != raft.SnapshotVersionMax: // the only version whose configuration can be decoded
+		return &raft.InstallSnapshotResponse{Term: c.raft.CurrentTerm()}
+	case response.Success && !c.hasEntriesUpTo(logPosition{m.LastLogIndex, m.LastLogTerm}):
+		return nil
 	}
-	c.background.Go(func() {
-		_, err := io.Copy(io.Discard, rpc.Reader) // the connection is used again
-		rpc.Respond(&raft.InstallSnapshotResponse{RPCHeader: response.RPCHeader, Term: response.Term, Success: true}, err)
-	})
-	return true
+	return &raft.InstallSnapshotResponse{RPCHeader: response.RPCHeader, Term: response.Term, Success: response.Success}
 }
 
 // hasEntriesUpTo reports whether this node has applied a committed entry, or can from its own log.

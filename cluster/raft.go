@@ -74,7 +74,9 @@ func (c *Cluster) openRaft(transport raftstore.Transport, conf *raft.Config) err
 	voting := votingTransport{&idleTransport{earlyTransport: early, c: c}, c.toRaft}
 	log := earlyLog{watchedLog{&retryLog{LogStore: haltingLog{c.store.Log, c}, c: c}, &c.disk, c.commits.wrote}, early, c}
 	stable := &orderedVotes{StableStore: insistentTerm{watchedStable{c.store.Stable, &c.disk}, c}}
-	snapshots := frugalSnapshots{c.store.Snapshots, c}
+	frugal := frugalSnapshots{c.store.Snapshots, c}
+	c.receiver = &receiver{c: c, store: frugal, transport: transport, logger: c.raftLog(), complete: make(chan *incomingSnapshot)}
+	snapshots := receivedSnapshots{newestSnapshot{frugal}, c.receiver}
 	c.opening.Add(1)
 	c.raft, err = c.startRaft(func() (*raft.Raft, error) { return c.newRaft(conf, c.fsm, log, stable, snapshots, voting) })
 	c.opening.Done()
@@ -134,6 +136,11 @@ func (c *Cluster) deliver(t votingTransport) {
 				}
 			}
 			c.rpcWaits.Store(false)
+		case snapshot := <-c.receiver.complete:
+			c.rpcWaits.Store(true)
+			c.waitForDisk()
+			c.receiver.install(snapshot)
+			c.rpcWaits.Store(false)
 		case <-c.ctx.Done():
 			return
 		}
@@ -153,10 +160,8 @@ func (c *Cluster) correct(rpc *raft.RPC) (answered bool) {
 		}
 		rpc.Command = corrected
 	case *raft.InstallSnapshotRequest:
-		if answered = c.skipSnapshot(*rpc, request); !answered && c.cfg.Installing != nil {
-			c.cfg.Installing(request.LastLogIndex)
-		}
-		return answered
+		c.receiver.receive(*rpc, request)
+		return true
 	case *raft.RequestVoteRequest:
 		c.voteAsked.Store(new(time.Now()))
 		changed := *request
@@ -191,9 +196,15 @@ func (c *Cluster) staleLeader() raft.ServerAddress {
 // giveRaft gives this node's Raft a message, as if another node had sent it, but without the
 // corrections of deliver. There is no response once the cluster is closed.
 func (c *Cluster) giveRaft(message raft.WithRPCHeader) <-chan raft.RPCResponse {
+	return c.giveRaftRPC(raft.RPC{Command: message})
+}
+
+// giveRaftRPC is giveRaft for a message that may have a body.
+func (c *Cluster) giveRaftRPC(rpc raft.RPC) <-chan raft.RPCResponse {
 	response := make(chan raft.RPCResponse, 1)
+	rpc.RespChan = response
 	select {
-	case c.toRaft <- raft.RPC{Command: message, RespChan: response}:
+	case c.toRaft <- rpc:
 	case <-c.ctx.Done():
 	}
 	return response

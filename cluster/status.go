@@ -102,7 +102,7 @@ type Status struct {
 	// Disk says how long the node's writes take, and Lateness is the result of Config.Lateness.
 	Disk     slowness.Disk `json:"disk,omitzero"`
 	Lateness time.Duration `json:"lateness,omitempty"`
-	// Occupied is set while the node's Raft is too busy to take the next message.
+	// Occupied is set while the node's Raft is too busy to take the next message, or a snapshot is arriving.
 	Occupied bool `json:"occupied,omitempty"`
 	// Fault is what the node has found wrong with its file descriptors or its replication.
 	Fault problem.Problem `json:"fault,omitzero"`
@@ -129,7 +129,8 @@ func (s Status) compareLog(other Status) int {
 func (c *Cluster) ownStatus() Status {
 	s := Status{Index: c.index(), Term: c.raft.CurrentTerm(), LastIndex: c.raft.LastIndex(), LastTerm: c.lastLogTerm(), LastContact: -1, Uncallable: c.reachability.leaderUncallable().Milliseconds(), DiskStalled: c.DiskStalled().Milliseconds(), Level: c.cfg.Level}
 	s.Closing = c.ctx.Err() != nil
-	s.Disk, s.Lateness, s.Occupied, s.Fault = c.disk.speed(), c.lateness(), c.rpcWaits.Load(), c.faults.problem()
+	s.Disk, s.Lateness, s.Fault = c.disk.speed(), c.lateness(), c.faults.problem()
+	s.Occupied = c.rpcWaits.Load() || c.receiver.receiving()
 	switch heard := c.raft.LastContact(); {
 	case c.Leads():
 		s.LastContact = 0

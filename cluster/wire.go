@@ -143,7 +143,32 @@ func (s *stream) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.untilClosed(conn), nil
+	return &acceptedConn{Conn: s.untilClosed(conn)}, nil
+}
+
+// requestSilence is how long the sender of a request may send nothing before the request is complete.
+const requestSilence = 30 * time.Second
+
+// acceptedConn may be idle only between a response and the next request. Raft sets no deadline when it receives, so
+// a sender that freezes would keep the connection, and the disk space of its snapshot, for good.
+type acceptedConn struct {
+	net.Conn
+	inRequest bool // reads and writes take turns, because a response follows the whole request
+}
+
+// Read implements net.Conn. After a mere deadline, Raft would take the rest of the request for the next request.
+func (c *acceptedConn) Read(p []byte) (int, error) {
+	if c.inRequest {
+		defer time.AfterFunc(requestSilence, func() { _ = c.Close() }).Stop()
+	}
+	c.inRequest = true
+	return c.Conn.Read(p)
+}
+
+// Write implements net.Conn.
+func (c *acceptedConn) Write(p []byte) (int, error) {
+	c.inRequest = false
+	return c.Conn.Write(p)
 }
 
 const (

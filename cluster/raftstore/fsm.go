@@ -107,8 +107,8 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	}}, nil
 }
 
-// Restore implements raft.FSM. A snapshot that cannot be read stops the node, like an
-// entry that cannot be applied.
+// Restore implements raft.FSM. A snapshot that the machine refuses stops the node, like an
+// entry that cannot be applied. A read that fails only fails the installation, because the disk may recover.
 func (f *FSM) Restore(r io.ReadCloser) error {
 	defer r.Close()
 	f.changing.Lock()
@@ -120,6 +120,8 @@ func (f *FSM) Restore(r io.ReadCloser) error {
 	err := f.machine.Restore(r)
 	if err != nil {
 		f.failed.Store(&err)
+	}
+	if err != nil && !failedRead(err) {
 		f.fatal(err)
 	}
 	return err

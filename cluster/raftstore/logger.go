@@ -91,15 +91,9 @@ func postponesSnapshot(args []any) bool {
 }
 
 // aboutCatchingUp reports whether a line only says that a follower needs a snapshot, because the leader has compacted
-// its log, or that the network has interrupted that snapshot. The store itself reports entries that it has lost.
+// its log. The store itself reports entries that it has lost.
 func aboutCatchingUp(msg, args string) bool {
-	switch msg {
-	case "failed to get log":
-		return strings.HasSuffix(args, raft.ErrLogNotFound.Error())
-	case "failed to copy snapshot":
-		return strings.Contains(args, "read tcp") || strings.HasSuffix(args, io.ErrUnexpectedEOF.Error())
-	}
-	return msg == "failed to receive whole snapshot"
+	return msg == "failed to get log" && strings.HasSuffix(args, raft.ErrLogNotFound.Error())
 }
 
 func (l *Logger) enabled(level hclog.Level) bool {

@@ -3,7 +3,6 @@ package raftstore
 import (
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"strings"
 	"testing"
@@ -39,8 +38,6 @@ func testOnlyErrorsAboutTheDisk(t *testing.T) {
 	l.Error("failed to take snapshot", "error", raft.ErrNothingNewToSnapshot)
 	l.Error("failed to take snapshot", "error", errors.New("cannot take snapshot now, wait until the configuration entry at 7 has been applied (have applied 6)"))
 	l.Error("failed to get log", "index", 1, "error", raft.ErrLogNotFound)
-	l.Error("failed to copy snapshot", "error", io.ErrUnexpectedEOF)
-	l.Error("failed to receive whole snapshot", "received", "1 / 2")
 	if text.Len() > 0 || l.IsTrace() || l.IsDebug() || l.IsInfo() || l.IsWarn() || !l.IsError() {
 		t.Errorf("logged %q", text)
 	}

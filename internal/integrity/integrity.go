@@ -96,6 +96,10 @@ var (
 	ErrMoved   = errors.New("it was moved, or its volume was unmounted")
 )
 
+// ErrNotInstalled ends a run that may have stored a leader's snapshot, but has failed to install it. That is no
+// damage: the next start installs the snapshot.
+var ErrNotInstalled = errors.New("the leader's snapshot has arrived, but could not be installed")
+
 // ErrOtherOwner is the problem of a log that another node id has written.
 var ErrOtherOwner = errors.New("it belongs to another node, or to this node before a repair")
 

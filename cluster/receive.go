@@ -1,0 +1,212 @@
+package cluster
+
+import (
+	"errors"
+	"io"
+	"runtime"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"jeton/cluster/raftstore"
+	"jeton/internal/integrity"
+	"jeton/internal/system/longlock"
+)
+
+// hashicorp/raft v1.7.3 reads a snapshot from the network in its main goroutine, without a deadline. While a
+// transfer stalls, the node neither votes nor follows the next leader. So the receiver fills the snapshot's sink in
+// another goroutine, and then gives Raft an empty snapshot together with that sink.
+
+var errSuperseded = errors.New("another transfer of a snapshot has begun")
+
+// receiver receives the snapshots of leaders, one at a time.
+type receiver struct {
+	c         *Cluster
+	store     raft.SnapshotStore
+	transport raft.Transport
+	logger    *raftstore.Logger
+	complete  chan *incomingSnapshot // for deliver, which installs them
+
+	latest   atomic.Pointer[incomingSnapshot] // only the latest transfer may keep a sink
+	arrived  atomic.Pointer[time.Time]        // when bytes of a snapshot last arrived
+	forRaft  atomic.Pointer[filledSink]       // until Raft has asked for it
+	sinkLock longlock.Mutex                   // guards filling, and the sink and err of every transfer
+	filling  *incomingSnapshot
+}
+
+// incomingSnapshot is one transfer.
+type incomingSnapshot struct {
+	r       *receiver
+	rpc     raft.RPC
+	request *raft.InstallSnapshotRequest
+	sink    raft.SnapshotSink // nil unless the transfer is being stored
+	err     error             // why the sink was cancelled
+}
+
+// receive handles a leader's snapshot without waiting for its bytes.
+func (r *receiver) receive(rpc raft.RPC, m *raft.InstallSnapshotRequest) {
+	in := &incomingSnapshot{r: r, rpc: rpc, request: m}
+	response := r.c.responseWithoutInstalling(m)
+	if response == nil || response.Success { // a deposed leader must not cancel its successor's transfer
+		r.latest.Store(in)
+	}
+	r.c.background.Go(func() {
+		in.begin(response == nil)
+		// Even an unwanted snapshot is read to its end, or the transport would take the rest for the next request.
+		if _, err := io.CopyN(in, rpc.Reader, m.Size); err != nil || response != nil {
+			in.cancel()
+			rpc.Respond(response, err)
+			return
+		}
+		select {
+		case r.complete <- in:
+		case <-r.c.ctx.Done():
+			in.cancel()
+		}
+	})
+}
+
+// begin cancels the previous transfer, whose sender may never send another byte, and creates the sink.
+func (in *incomingSnapshot) begin(wanted bool) {
+	r, m := in.r, in.request
+	r.sinkLock.Lock()
+	defer r.sinkLock.Unlock()
+	if in.err = errSuperseded; r.latest.Load() != in {
+		return
+	}
+	if r.filling != nil {
+		r.filling.discard(errSuperseded)
+	}
+	if r.filling = in; wanted {
+		in.sink, in.err = r.store.Create(m.SnapshotVersion, m.LastLogIndex, m.LastLogTerm, raft.DecodeConfiguration(m.Configuration), m.ConfigurationIndex, r.transport)
+		r.logFailure(in.err)
+	}
+}
+
+// Write implements io.Writer. It drops the bytes once the sink is cancelled.
+func (in *incomingSnapshot) Write(p []byte) (int, error) {
+	in.r.sinkLock.Lock()
+	defer in.r.sinkLock.Unlock()
+	if in.sink != nil {
+		in.r.arrived.Store(new(time.Now()))
+		if _, err := in.sink.Write(p); err != nil {
+			in.r.logFailure(err)
+			in.discard(err)
+		}
+	}
+	return len(p), nil
+}
+
+func (r *receiver) logFailure(err error) {
+	if err != nil {
+		r.logger.Error("cannot store the leader's snapshot", "error", err)
+	}
+}
+
+// discard frees the sink's space. The caller holds sinkLock.
+func (in *incomingSnapshot) discard(why error) {
+	if in.sink != nil {
+		_ = in.sink.Cancel() // the next start deletes what remains
+		in.sink, in.err = nil, why
+	}
+}
+
+func (in *incomingSnapshot) cancel() {
+	if sink, _ := in.takeSink(); sink != nil {
+		_ = sink.Cancel() // as in discard
+	}
+}
+
+// takeSink returns the sink, which no later transfer can cancel, or the reason why there is none.
+func (in *incomingSnapshot) takeSink() (raft.SnapshotSink, error) {
+	in.r.sinkLock.Lock()
+	defer in.r.sinkLock.Unlock()
+	sink := in.sink
+	in.sink = nil
+	return sink, in.err
+}
+
+// receiving reports whether the bytes of a snapshot are arriving.
+func (r *receiver) receiving() bool {
+	arrived := r.arrived.Load()
+	return arrived != nil && time.Since(*arrived) < stalledAfter*r.c.timing.Heartbeat
+}
+
+// install gives Raft a snapshot that has arrived whole, and waits until Raft has finished.
+func (r *receiver) install(in *incomingSnapshot) {
+	c := r.c
+	sink, err := in.takeSink()
+	if err != nil {
+		in.rpc.Respond(nil, err)
+		return
+	}
+	// The term and the log may have changed during the transfer.
+	if response := c.responseWithoutInstalling(in.request); response != nil {
+		_ = sink.Cancel() // as in discard
+		in.rpc.Respond(response, nil)
+		return
+	}
+	filled := &filledSink{SnapshotSink: sink, c: c, index: in.request.LastLogIndex}
+	r.forRaft.Store(filled)
+	defer func() {
+		if r.forRaft.Swap(nil) != nil { // Raft has just entered a later term
+			_ = sink.Cancel()
+		}
+	}()
+	if c.cfg.Installing != nil {
+		c.cfg.Installing(filled.index)
+	}
+	empty := *in.request
+	empty.Size = 0
+	select {
+	case response := <-c.giveRaftRPC(raft.RPC{Command: &empty, Reader: filled}):
+		in.rpc.Respond(response.Response, response.Error)
+	case <-c.ctx.Done():
+	}
+}
+
+// receivedSnapshots is a raft.SnapshotStore that gives Raft the sink of the snapshot that it installs.
+type receivedSnapshots struct {
+	raft.SnapshotStore
+	r *receiver
+}
+
+// Create implements raft.SnapshotStore. This node's own snapshots end at earlier entries.
+func (s receivedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+	if filled := s.r.forRaft.Load(); filled != nil && filled.index == index && s.r.forRaft.CompareAndSwap(filled, nil) {
+		return filled, nil
+	}
+	return s.SnapshotStore.Create(version, index, term, conf, confIndex, trans)
+}
+
+// filledSink is the sink of a received snapshot, and also the empty body that Raft copies into that sink. Only
+// Raft's main goroutine uses it.
+type filledSink struct {
+	raft.SnapshotSink
+	c      *Cluster
+	index  uint64
+	closed bool // the store may have the snapshot, even if Close has failed
+}
+
+// Close implements raft.SnapshotSink.
+func (s *filledSink) Close() error {
+	s.closed = true
+	return s.SnapshotSink.Close()
+}
+
+// Read implements io.Reader. Raft drains the body when an installation ends, before it takes its next message.
+// If the installation has failed halfway, the store vouches for entries that Raft's state lacks, and Raft would apply
+// what a deposed leader has left in their place. So Raft stops here, and the next start installs the snapshot.
+func (s *filledSink) Read([]byte) (int, error) {
+	switch damage := s.c.store.Broken(); {
+	case !s.closed || s.c.raft.AppliedIndex() >= s.index:
+	case s.c.ctx.Err() != nil:
+		runtime.Goexit()
+	case damage != nil:
+		s.c.halt(damage)
+	default:
+		s.c.halt(integrity.ErrNotInstalled)
+	}
+	return 0, io.EOF
+}
