@@ -19,7 +19,6 @@ import (
 	"jeton/internal/clustersettings"
 	"jeton/internal/diskspace"
 	"jeton/internal/freshness"
-	"jeton/internal/integrity"
 	"jeton/security"
 	"jeton/security/token"
 )
@@ -170,9 +169,9 @@ func (a *adapter) do(f func(*cluster.Cluster) error) error {
 	return f(c)
 }
 
-// withdraw makes a damaged node answer nothing from its state.
-func (a *adapter) withdraw() {
-	a.waiting.Store(new("the data of this node is damaged or disputed, so it serves nothing; nothing was changed; use another node, or look up the cause from this node's log in " + integrity.Runbook))
+// withdraw makes a node answer nothing from its state, and give the reason.
+func (a *adapter) withdraw(reason string) {
+	a.waiting.Store(&reason)
 	a.cluster.Store(nil)
 }
 

@@ -109,15 +109,22 @@ func (n *Node) abandon(found *lostData) error {
 		// The guards must still be able to log in, or they would not hear that.
 		n.recallGuards()
 	}
-	n.adapter.withdraw()
-	if n.cluster != nil {
-		_ = n.cluster.Close() // the next run does not use these files
-	}
-	n.recallGuards()
+	n.closeCluster(damagedReason)
 	err := n.planRepair(found) // only now, because the disk may hang
 	n.supervisor.rescue.try(n.supervisor.rescue.persist)
 	n.giveWay()
 	return err
+}
+
+const damagedReason = "the data of this node is damaged or disputed, so it serves nothing; nothing was changed; use another node, or look up the cause from this node's log in " + integrity.Runbook
+
+// closeCluster ends this run's part in the cluster, and refuses further requests with the reason.
+func (n *Node) closeCluster(reason string) {
+	n.adapter.withdraw(reason)
+	if n.cluster != nil {
+		_ = n.cluster.Close() // the next run checks these files before it uses them
+	}
+	n.recallGuards()
 }
 
 // giveWay closes a run, and leaves the clients' port open for the next run.

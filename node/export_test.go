@@ -9,12 +9,12 @@ import (
 
 // Commit commits an entry that no API creates.
 func (n *Node) Commit(ctx context.Context, entry []byte) error {
-	return n.adapter.Commit(ctx, peer.AnyTerm, entry)
+	return n.live().adapter.Commit(ctx, peer.AnyTerm, entry)
 }
 
 // StateText is the node's replicated state as a snapshot would hold it.
 func StateText(n *Node) string {
 	var text strings.Builder
-	_, _ = n.state.Snapshot().WriteTo(&text)
+	_, _ = n.live().state.Snapshot().WriteTo(&text)
 	return text.String()
 }

@@ -114,7 +114,7 @@ type Node struct {
 	disk    atomic.Pointer[diskspace.Reading] // nil until it has been measured
 
 	supervisor *supervisor
-	replaced   atomic.Bool // this run has found damage, and another takes its place
+	replaced   atomic.Bool // another run takes this run's place
 	repair     *repair     // nil unless this run repairs the node
 	resumed    *repair     // nil unless the node has resumed under its id after a fault
 	resumedErr error       // why this run could not read the resumedFile
@@ -206,7 +206,12 @@ func (n *Node) start(ctx context.Context) error {
 		diskSpace: n.diskSpace,
 	}
 	if n.repair != nil {
-		n.adapter.withdraw()
+		n.adapter.withdraw(damagedReason)
+	}
+	if n.supervisor.pausing() {
+		n.adapter.withdraw(restartingReason)
+		n.certs.current.Store(n.supervisor.restart.certificate)
+		n.certs.trusted.Store(n.supervisor.restart.trusted)
 	}
 	n.clock, n.comparer = n.openClock(), n.newComparer()
 	n.certs.now, n.adapter.clock = n.clock.Now, n.clock
@@ -214,7 +219,10 @@ func (n *Node) start(ctx context.Context) error {
 		"transport", n.adapter.self.TransportAddress, "http", published, "not_published", settings.OtherAddresses(s.TransportPublish(), s.HTTPPublish()))
 	n.reserve = &diskspace.Reserve{Node: s.NodeName, Dir: s.PathData, Machine: n.opts.Machine}
 	if !n.supervisor.rescue.lacksDisk() {
-		if n.audit, err = n.openAudit(id); err != nil {
+		if n.audit, err = n.openAudit(id); err != nil && n.supervisor.pausing() {
+			_ = n.closeAudit(ctx) // the disk is failing, and /livez must answer all the same
+			n.audit = nil
+		} else if err != nil {
 			return errors.Join(err, peers.Close())
 		}
 	}
@@ -441,7 +449,7 @@ func (n *Node) outcome() (stopped bool, err error) {
 }
 
 // Name is the node's name.
-func (n *Node) Name() string { return n.adapter.self.Name }
+func (n *Node) Name() string { return n.opts.Settings.NodeName }
 
 // ID is the node's id. It changes when the node repairs itself.
 func (n *Node) ID() string { return n.live().adapter.self.ID }
@@ -453,7 +461,10 @@ func (n *Node) URL() string { return n.url }
 func (n *Node) TransportAddress() string { return n.live().adapter.own().TransportAddress }
 
 // Leads reports whether this node is the leader as far as it knows.
-func (n *Node) Leads() bool { return n.live().cluster.Leads() }
+func (n *Node) Leads() bool {
+	c := n.live().cluster
+	return c != nil && c.Leads()
+}
 
 // Fingerprint is a digest of the node's state and the log index of that state. Nodes at
 // the same index have the same digest.
@@ -480,7 +491,7 @@ func (n *Node) Members() []string {
 // Voters returns the numbers of voters and of members in Raft's configuration, as
 // this node knows it.
 func (n *Node) Voters() (voters, members int) {
-	for _, m := range n.live().cluster.Members() {
+	for _, m := range n.live().adapter.Members() {
 		members++
 		if m.Voter {
 			voters++
@@ -551,7 +562,7 @@ func (n *Node) close(ctx context.Context) error {
 			n.lent.Store(false)
 			n.recordLeases()
 		}
-		if !n.replaced.Load() { // abandon has closed it
+		if !n.replaced.Load() { // closeCluster has closed it
 			errs = append(errs, n.cluster.Close())
 		}
 	}

@@ -87,6 +87,10 @@ func (n *Node) readDirectory() (err error) {
 		n.id, n.repair, n.certs = s.rescue.certs.id, s.rescue.plan, s.rescue.certs
 		return nil
 	}
+	if s.pausing() {
+		n.id = s.restart.id
+		return nil
+	}
 	if n.id, err = openIdentity(n.opts.Settings.PathData); err != nil {
 		return err
 	}

@@ -28,6 +28,9 @@ func (n *Node) startup() (startup, error) {
 	if n.supervisor.rescue.plan != nil {
 		return waits, nil
 	}
+	if n.supervisor.pausing() {
+		return n.pauseStartup(), nil
+	}
 	if r, err := readRecovery(n.id); err != nil || r != nil {
 		return startup{}, errors.Join(err, errRecoveryInterrupted(n.id))
 	}

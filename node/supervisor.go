@@ -15,9 +15,9 @@ import (
 	"jeton/internal/system/localfile"
 )
 
-// supervisor starts a node again in the same process after it has found damage. Nothing of the damaged run
-// survives but its rescue and the clients' port, so that /livez keeps answering. The Node that Start returns passes
-// its calls on to the latest run.
+// supervisor starts a node again in the same process after it has found damage, or has failed to install a snapshot.
+// Nothing of the previous run survives but its rescue or restart, and the clients' port, so that /livez keeps
+// answering. The Node that Start returns passes its calls on to the latest run.
 type supervisor struct {
 	opts    Options
 	clients net.Listener // nil until a run has bound it
@@ -25,7 +25,8 @@ type supervisor struct {
 
 	transport string // the address that a run has bound, which matters if transport.port is 0
 	rescue    rescue
-	resumed   *repair // the latest plan from which the node has resumed, or nil
+	resumed   *repair  // the latest plan from which the node has resumed, or nil
+	restart   *restart // nil unless the node starts again after a failed installation
 
 	cancel  context.CancelFunc // ends watch
 	watched chan struct{}      // closed when watch has returned
@@ -49,7 +50,10 @@ func Start(ctx context.Context, o Options) (*Node, error) {
 	var watching context.Context
 	watching, s.cancel = context.WithCancel(context.Background())
 	go s.watch(watching)
-	return n, nil
+	// The caller keeps the result for good, so it must not be a run, whose state would stay in memory.
+	handle := &Node{opts: o, supervisor: s, url: n.url}
+	handle.replaced.Store(true)
+	return handle, nil
 }
 
 // fullDiskRetry is the pause between starts on a disk that takes no write at all, such as a full btrfs.
@@ -64,11 +68,15 @@ func (s *supervisor) start(ctx context.Context) (*Node, error) {
 		n.ctx, n.cancel = context.WithCancel(context.Background())
 		err := n.start(ctx)
 		if err == nil {
+			s.restart = nil
 			return n, nil
 		}
 		switch found, damaged := errors.AsType[*lostData](err); {
 		case damaged:
+			s.restart = nil
 			err = n.abandon(found)
+		case s.restart != nil && n.mayStartLater(err):
+			err = s.continueRestart(ctx, n, err)
 		case errors.Is(err, errWaitEnded):
 			n.giveWay()
 			err = nil
@@ -93,7 +101,7 @@ func (s *supervisor) start(ctx context.Context) (*Node, error) {
 	}
 }
 
-// watch replaces each run that finds damage, until the node stops.
+// watch replaces each run that finds damage or fails to install a snapshot, until the node stops.
 func (s *supervisor) watch(ctx context.Context) {
 	defer close(s.watched)
 	for n := s.current.Load(); ; s.current.Store(n) {
@@ -105,8 +113,14 @@ func (s *supervisor) watch(ctx context.Context) {
 		if !stopped {
 			return
 		}
-		if found, damaged := errors.AsType[*lostData](err); damaged {
-			if err = cmp.Or(n.abandon(found), ctx.Err()); err == nil {
+		if found, damaged := errors.AsType[*lostData](err); damaged || errors.Is(err, integrity.ErrNotInstalled) {
+			if damaged {
+				err = n.abandon(found)
+			} else {
+				s.beginRestart(n)
+				err = nil
+			}
+			if err = cmp.Or(err, ctx.Err()); err == nil {
 				n, err = s.start(ctx)
 			}
 			if s.running = err == nil; s.running {
@@ -122,7 +136,9 @@ func (s *supervisor) watch(ctx context.Context) {
 
 // stop ends the supervision, and then the run, if there is one.
 func (s *supervisor) stop(ctx context.Context) error {
-	_ = s.current.Load().cluster.CheckLog() // if the log has just been deleted, watch saves the state
+	if c := s.current.Load().cluster; c != nil {
+		_ = c.CheckLog() // if the log has just been deleted, watch saves the state
+	}
 	s.cancel()
 	<-s.watched
 	if !s.running {
