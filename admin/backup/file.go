@@ -32,7 +32,8 @@ func Check(from io.Reader) (*Reader, error) {
 // WriteFile lets fill write a backup into a temporary file with mode 0600 in the same
 // directory, reads it back, and only then renames it to path. So the file at path is
 // always complete and survives a power cut. An existing file is kept unless replace is
-// set. Errors: ErrFileExists, those of Verify and of fill.
+// set. Errors: ErrFileExists, those of Verify and of fill. They leave path unchanged, unlike
+// localfile.ErrNotDurable, after which meta and size are valid, and localfile.ErrIncomplete.
 func WriteFile(path string, replace bool, fill func(io.Writer) error) (meta Meta, size int64, err error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return Meta{}, 0, fmt.Errorf("%s is a directory: name a file in it", path)
@@ -129,7 +130,7 @@ func publish(from, to string, replace bool) error {
 	if err != nil {
 		return err
 	}
-	return localfile.SyncDir(filepath.Dir(to))
+	return localfile.SyncName(to)
 }
 
 func overwrite(from, to string) error {
@@ -141,7 +142,11 @@ func overwrite(from, to string) error {
 	if err := extend(to, f); err != nil {
 		return err
 	}
-	return localfile.Overwrite(to, f)
+	err = localfile.Overwrite(to, f)
+	if err != nil && !errors.Is(err, localfile.ErrNotDurable) {
+		return localfile.Incomplete(to, err) // extend may have changed the file
+	}
+	return err
 }
 
 // extend makes the file at path as long as the one that will overwrite it. If the disk is too
@@ -151,13 +156,14 @@ func extend(path string, like *os.File) error {
 	if err != nil {
 		return err
 	}
+	defer f.Close()
 	size, err := f.Seek(0, io.SeekEnd)
 	if err != nil {
-		return errors.Join(err, f.Close())
+		return err
 	}
 	_, err = io.Copy(f, io.NewSectionReader(like, size, math.MaxInt64-size))
-	if err = errors.Join(err, f.Sync()); err != nil {
-		err = errors.Join(err, f.Truncate(size))
+	if err = errors.Join(err, f.Sync()); err != nil && f.Truncate(size) != nil {
+		return localfile.Incomplete(path, err)
 	}
-	return errors.Join(err, f.Close())
+	return err
 }

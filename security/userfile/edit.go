@@ -149,12 +149,18 @@ func edit(dir string, change func(f *files) ([]replacement, error)) (warnings []
 			return warnings, err
 		}
 	}
-	for _, r := range replacements {
+	var notDurable error
+	for i, r := range replacements {
 		more, err := localfile.WriteShared(filepath.Join(dir, r.file), r.text)
 		warnings = append(warnings, more...)
-		if err != nil {
+		switch {
+		case errors.Is(err, localfile.ErrNotDurable): // stopping would leave half of the edit
+			notDurable = err
+		case err != nil && i > 0:
+			return warnings, localfile.Incomplete(dir, fmt.Errorf("%s was written, but %s was not: %w", replacements[0].file, r.file, err))
+		case err != nil:
 			return warnings, err
 		}
 	}
-	return warnings, nil
+	return warnings, notDurable
 }

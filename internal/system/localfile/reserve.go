@@ -78,7 +78,7 @@ func cause(err error) error {
 }
 
 // Commit replaces the file in one step. After an error, savedIn names the file that has the data, or
-// is "" if none has. The target is unchanged unless savedIn names it.
+// is "" if none has. The target is unchanged unless the error is ErrNotDurable.
 func (r *Reserved) Commit(data []byte) (savedIn string, err error) {
 	f := r.temporary
 	_, err = f.WriteAt(data, 0)
@@ -93,7 +93,7 @@ func (r *Reserved) Commit(data []byte) (savedIn string, err error) {
 	if err := os.Rename(f.Name(), r.target); err != nil {
 		return f.Name(), errors.Unwrap(err) // the cause of the *os.LinkError
 	}
-	return r.target, syncDir(filepath.Dir(r.target))
+	return r.target, SyncName(r.target)
 }
 
 // Release removes what Reserve has created, unless Commit has put the data there.

@@ -23,8 +23,8 @@ var (
 var ErrGroup = errors.New("its group or its mode would change: make the file's owner a member of that group")
 
 // Write replaces or creates the file with mode 0600: for files that only this program uses,
-// such as those in path.data. If it returns nil, the new content survives a power cut;
-// otherwise the file has the previous or the new content, never a part. If path is a symbolic
+// such as those in path.data. If it returns nil, the new content survives a power cut.
+// After ErrNotDurable the file has the new content too. If path is a symbolic
 // link, Write replaces its target and keeps the link. The directory must exist.
 //
 // A file that cannot be replaced is overwritten: see Overwrite.
@@ -138,10 +138,7 @@ func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, 
 	if err != nil {
 		return false, err
 	}
-	if err := syncDir(dir); err != nil {
-		return true, fmt.Errorf("%s was replaced, but a power cut may undo it: %w", target, err)
-	}
-	return true, nil
+	return true, SyncName(target)
 }
 
 func cannotCreateIn(dir string, err error) error {
@@ -206,17 +203,24 @@ func overwriteUnlessNew(target string, data []byte, err error) error {
 //
 // The file is truncated last, so a process that is killed halfway leaves surplus lines and
 // loses none. After a power cut the file may mix both versions; if the directory is
-// writable, `.NAME.*.tmp` then has the new one.
+// writable, `.NAME.*.tmp` then has the new one. Unlike a replacement, it can return ErrIncomplete.
 func Overwrite(path string, from io.Reader) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		return err
 	}
 	n, err := io.Copy(f, from)
-	if err == nil {
+	if err != nil && n == 0 {
+		return errors.Join(err, f.Close())
+	}
+	if size, _ := f.Seek(0, io.SeekEnd); err == nil && size != n { // a needless truncation could only fail
 		err = f.Truncate(n)
 	}
-	return errors.Join(err, f.Sync(), f.Close())
+	unsynced := errors.Join(f.Sync(), f.Close())
+	if err != nil {
+		return Incomplete(path, err)
+	}
+	return notDurable(path, unsynced)
 }
 
 // IsFull reports whether a write has failed on a full disk. It compares texts, because Raft and bbolt do not wrap
