@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"jeton/internal/system/localfile"
 	"jeton/internal/text/safetext"
 )
 
@@ -80,6 +81,16 @@ func (p *Program) Warn(warnings []string) {
 	for _, w := range warnings {
 		fmt.Fprintf(p.Stderr, "WARNING: %s\n", safetext.Line(w))
 	}
+}
+
+// WarnIfNotDurable takes the result of a write. If the write has taken effect and only its sync has failed, it prints
+// a warning and returns nil. It returns other errors unchanged.
+func (p *Program) WarnIfNotDurable(err error) error {
+	if !errors.Is(err, localfile.ErrNotDurable) {
+		return err
+	}
+	p.Notef("warning: %v; check the disk, and check the file after the machine's next start", err)
+	return nil
 }
 
 // ToolError is a failure of a localTool.

@@ -168,12 +168,12 @@ func (p *Program) remember(c *Client) error {
 	}
 	r := remembered{URL: strings.Join(addressesOf(c.Nodes), ","), PrivateCA: c.cas != nil}
 	for _, session := range p.sessionFiles(c.Nodes) {
-		if err := storeCA(caFileBeside(session), c.cas); err != nil {
+		if err := p.WarnIfNotDurable(storeCA(caFileBeside(session), c.cas)); err != nil {
 			return err
 		}
 	}
 	data, _ := json.Marshal(r) // a string and a bool
-	if err := localfile.Write(filepath.Join(filepath.Dir(local), rememberedFile), append(data, '\n')); err != nil {
+	if err := p.WarnIfNotDurable(localfile.Write(filepath.Join(filepath.Dir(local), rememberedFile), append(data, '\n'))); err != nil {
 		return err
 	}
 	if Exists(local) {

@@ -80,7 +80,7 @@ func (p *Program) SaveSession(c *Client, s Session) error {
 		s.URL = c.Nodes[i].String()
 		data, err := json.Marshal(s)
 		if err == nil {
-			err = localfile.Write(path, append(data, '\n'))
+			err = p.WarnIfNotDurable(localfile.Write(path, append(data, '\n')))
 		}
 		if err != nil {
 			return fmt.Errorf("cannot store your sign-in: %w", err)

@@ -20,6 +20,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/httpapi/response"
+	"jeton/internal/system/localfile"
 )
 
 func BackupCommand(p *cli.Program) *cobra.Command {
@@ -127,7 +128,10 @@ func saveToFile(p *cli.Program, path string, force bool, download func(io.Writer
 	if errors.Is(err, backup.ErrFileExists) {
 		return fmt.Errorf("%w; nothing was written: use another name, or --force", err)
 	}
-	if err != nil {
+	if errors.Is(err, localfile.ErrIncomplete) {
+		return fmt.Errorf("%w with 'jeton backup inspect', or save again", err)
+	}
+	if err := p.WarnIfNotDurable(err); err != nil {
 		return fmt.Errorf("no backup was saved: %w", err)
 	}
 	fmt.Fprintf(p.Stderr, "saved %s: %d bytes, %d records, log index %d of cluster %s\n", cli.Visible(path), size, meta.Counts.All(), meta.Index, cli.Visible(meta.ClusterName))

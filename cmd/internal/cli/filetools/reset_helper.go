@@ -48,22 +48,23 @@ func addHelper(p *cli.Program, c cli.ConfigFlags) (h *resetHelper, warnings []st
 	if err != nil {
 		return nil, nil, err
 	}
-	warnings, inConfig := h.addToConfig(hash)
+	warnings, inConfig := h.addToConfig(p, hash)
 	if inConfig == nil {
 		return h, warnings, nil
 	}
 	h.dir, h.inData = s.PathData, true
-	if warnings, err = h.addToData(hash); err != nil {
+	if warnings, err = h.addToData(hash); p.WarnIfNotDurable(err) != nil {
 		return nil, nil, fmt.Errorf("nothing was changed: this command must write to the node's config directory or to its data directory, so run it as the node's user or as root; the config directory: %w; the data directory: %w", inConfig, err)
 	}
 	return h, warnings, nil
 }
 
-func (h *resetHelper) addToConfig(hash token.Hash) (warnings []string, err error) {
+func (h *resetHelper) addToConfig(p *cli.Program, hash token.Hash) (warnings []string, err error) {
 	if err := localfile.ActAsOwner(h.dir); err != nil {
 		return nil, err
 	}
-	if warnings, err = userfile.Add(h.dir, h.name, hash, []string{"superuser"}); err != nil {
+	warnings, err = userfile.Add(h.dir, h.name, hash, []string{"superuser"})
+	if err = p.WarnIfNotDurable(err); err != nil {
 		_, _ = userfile.Delete(h.dir, h.name) // it may have been added in part
 	}
 	return warnings, err
@@ -79,14 +80,16 @@ func (h *resetHelper) addToData(hash token.Hash) (warnings []string, err error) 
 	return userfile.AddRecovery(h.dir, h.name, hash)
 }
 
-func (h *resetHelper) remove() error {
+func (h *resetHelper) remove(p *cli.Program) error {
 	if h.inData {
-		if _, err := userfile.DeleteRecovery(h.dir, h.name); err != nil {
+		if _, err := userfile.DeleteRecovery(h.dir, h.name); p.WarnIfNotDurable(err) != nil {
 			return fmt.Errorf("the temporary user of this command is still in %s; delete that file: %w", filepath.Join(h.dir, userfile.RecoveryFile), err)
 		}
 		return nil
 	}
-	if _, err := userfile.Delete(h.dir, h.name); err != nil {
+	if _, err := userfile.Delete(h.dir, h.name); errors.Is(err, localfile.ErrIncomplete) {
+		return fmt.Errorf("cannot delete all lines of the temporary user %s: %w", h.name, err)
+	} else if p.WarnIfNotDurable(err) != nil {
 		return fmt.Errorf("the temporary user of this command is still in %s; delete it with `%s`: %w", h.dir, shell.CommandWithFlags("jeton users userdel", "--config "+shell.Quote(h.dir), h.name), err)
 	}
 	return nil

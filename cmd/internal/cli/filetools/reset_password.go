@@ -115,7 +115,7 @@ func resetAsHelper(ctx context.Context, p *cli.Program, c *cli.Client, o resetOp
 		fmt.Fprintf(p.Stderr, "The node is %s, and the temporary user is in [%s]\n", c.Base(), cli.Visible(helper.dir))
 	}
 	err = helper.setPassword(ctx, c, o, password)
-	removed := helper.remove()
+	removed := helper.remove(p)
 	if err == nil { // print the password even if the helper is still there
 		err = printReset(p, o, password)
 	}

@@ -80,13 +80,13 @@ func (t *serviceTokens) create(cmd *cobra.Command, args []string) error {
 	}
 	warnings, err := tokenfile.Create(file, a.Principal(), name, hash)
 	t.warn(warnings)
-	if err != nil {
+	if err := t.WarnIfNotDurable(err); err != nil {
 		return fileError(err, bearer.QualifiedName())
 	}
 	if _, err = fmt.Fprintf(t.Stdout, "SERVICE_TOKEN %s = %s\n", bearer.QualifiedName(), bearer.Encode()); err != nil {
 		// Nobody has the value, and the name would be taken when the command is repeated.
 		outcome := "was deleted again"
-		if _, err := tokenfile.Delete(file, a.Principal(), name); err != nil {
+		if _, err := tokenfile.Delete(file, a.Principal(), name); t.WarnIfNotDurable(err) != nil {
 			outcome = "is still in the file"
 		}
 		return &cli.ToolError{Code: exitIO, Message: fmt.Sprintf("Service token [%s] could not be printed, and %s: %v", bearer.QualifiedName(), outcome, err)}
@@ -160,7 +160,7 @@ func (t *serviceTokens) delete(cmd *cobra.Command, args []string) error {
 	}
 	warnings, err := tokenfile.Delete(file, a.Principal(), name)
 	t.warn(warnings)
-	if err != nil {
+	if err := t.WarnIfNotDurable(err); err != nil {
 		return fileError(err, a.Principal()+"/"+name)
 	}
 	return nil

@@ -83,7 +83,7 @@ func (t *users) add(cmd *cobra.Command, args []string, password passwordFlags, l
 	}
 	warnings, err := userfile.Add(dir, name, hash, roles)
 	t.warn(warnings)
-	return userFileError(err, dir, name)
+	return userFileError(t.WarnIfNotDurable(err), dir, name)
 }
 
 func (t *users) passwdCommand() *cobra.Command {
@@ -115,7 +115,7 @@ func (t *users) passwd(cmd *cobra.Command, args []string, password passwordFlags
 	}
 	warnings, err := userfile.SetPassword(dir, name, hash)
 	t.warn(warnings)
-	return userFileError(err, dir, name)
+	return userFileError(t.WarnIfNotDurable(err), dir, name)
 }
 
 func (t *users) rolesCommand() *cobra.Command {
@@ -158,7 +158,7 @@ func (t *users) roles(cmd *cobra.Command, args []string, addList, removeList str
 	}
 	warnings, err := userfile.ChangeRoles(dir, name, add, remove)
 	t.warn(warnings)
-	return userFileError(err, dir, name)
+	return userFileError(t.WarnIfNotDurable(err), dir, name)
 }
 
 func (t *users) listCommand() *cobra.Command {
@@ -256,7 +256,7 @@ func (t *users) delete(cmd *cobra.Command, args []string) error {
 	}
 	warnings, err := userfile.Delete(dir, name)
 	t.warn(warnings)
-	return userFileError(err, dir, name)
+	return userFileError(t.WarnIfNotDurable(err), dir, name)
 }
 
 // parseUsername parses the only argument of a command.

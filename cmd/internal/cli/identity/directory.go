@@ -89,7 +89,12 @@ func (d *directory) checkGroup() error {
 func (d *directory) beginAttempt() error {
 	return d.loadAttempt(func() error {
 		d.value.Secret, d.begun = token.NewSecret(), true
-		return localfile.Write(d.file(d.attempt), []byte(d.value.Encode()))
+		err := localfile.Write(d.file(d.attempt), []byte(d.value.Encode()))
+		if cause, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(err, localfile.ErrNotDurable) {
+			// The next run must not send a value that a power cut could lose.
+			return errors.Join(cause, os.Remove(d.file(d.attempt)))
+		}
+		return err
 	})
 }
 
@@ -154,7 +159,7 @@ func (d *directory) attempts() (names []string) {
 }
 
 // finish writes the files, once the cluster has accepted the value. Existing ones keep their access rights.
-func (d *directory) finish(urls []string, cas trust, cluster record, sameCluster bool) error {
+func (d *directory) finish(p *cli.Program, urls []string, cas trust, cluster record, sameCluster bool) error {
 	unlock, _, err := localfile.LockForEdit(d.file(tokenFile)) // a running guard may be renewing the previous value
 	if err != nil {
 		return err
@@ -185,7 +190,7 @@ func (d *directory) finish(urls []string, cas trust, cluster record, sameCluster
 			_ = d.replace(name, "") // its value is of no use
 		}
 	}
-	return localfile.Write(d.file(d.attempt), nil)
+	return p.WarnIfNotDurable(localfile.Write(d.file(d.attempt), nil))
 }
 
 func (d *directory) rename(from, to string) error {

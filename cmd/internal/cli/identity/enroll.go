@@ -123,8 +123,8 @@ func enroll(ctx context.Context, p *cli.Program, o options) (result, error) {
 		return r, explained(c, err)
 	}
 	stated, _, _ := fetchMembers(ctx, c.API, dir.value) // otherwise the first update records the members
-	if err := dir.finish(usableURLs(ctx, p, c), cas, record{UUID: cluster.ClusterUUID, Members: stated.Members}, same); err != nil {
-		return r, fmt.Errorf("cannot write %s: %w; correct that, and run the command again with the same string", o.dir, err)
+	if err := dir.finish(p, usableURLs(ctx, p, c), cas, record{UUID: cluster.ClusterUUID, Members: stated.Members}, same); err != nil {
+		return r, fmt.Errorf("the cluster has accepted the string, but %s may be incomplete: %w; correct that, and run the command again with the same string", o.dir, err)
 	}
 	r.Enrolled, r.Expiration = true, status.Expiration
 	return r, nil

@@ -63,16 +63,17 @@ func (s snapshot) ifUnchanged(write func() error) (written bool, err error) {
 		return false, err
 	}
 	err = write()
-	return err == nil, err
+	return err == nil || errors.Is(err, localfile.ErrNotDurable), err
 }
 
 // replace gives a file of the directory new contents, and keeps its access rights.
 func (f *Flag) replace(name string, data []byte) error {
 	path := filepath.Join(f.path, name)
-	if err := localfile.WriteLike(path, path, data); err != nil {
+	err := localfile.WriteLike(path, path, data)
+	if err != nil && !errors.Is(err, localfile.ErrNotDurable) {
 		return fmt.Errorf("%s %w: %w", filepath.Join(f.dir, name), errCannotReplace, err)
 	}
-	return nil
+	return err
 }
 
 // Follow calls UpdateCA and UpdateAddresses until ctx ends. wait returns after that, and after the first attempt, so
@@ -87,7 +88,7 @@ func (f *Flag) Follow(ctx context.Context, p *cli.Program, c *client.Client, log
 		_, err := f.UpdateCA(forCA, c)             // the client logs a change
 		if errors.Is(err, client.ErrUnavailable) { // the logins show an outage
 			return
-		} else if errors.Is(err, errCannotReplace) {
+		} else if errors.Is(err, errCannotReplace) || errors.Is(err, localfile.ErrNotDurable) {
 			warnings = append(warnings, err.Error())
 		}
 		if _, err := f.UpdateAddresses(forAddresses, p, c, func(warning string) { warnings = append(warnings, warning) }); err != nil {

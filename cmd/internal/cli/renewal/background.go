@@ -130,6 +130,9 @@ func (k *Keeper) poll(ctx context.Context) {
 	if f.needsPrevious() {
 		pause = min(pause, checkEvery-rand.N(checkEvery/4)) // holders that started together drift apart
 	}
+	if result.NotDurable != nil {
+		k.log.Warn("cannot sync the renewed token's file; check the disk", "error", result.NotDurable)
+	}
 	switch {
 	case err != nil && ctx.Err() == nil:
 		k.report(err, f)

@@ -91,7 +91,10 @@ func (f *file) next() (next token.Bearer, saved bool, err error) {
 		return next, true, nil
 	}
 	if data != nil {
-		err = os.Remove(f.nextPath)
+		// If the sync has failed after the last renewal, this is the only durable copy of the present value.
+		if err = localfile.SyncDir(filepath.Dir(f.nextPath)); err == nil {
+			err = os.Remove(f.nextPath)
+		}
 	}
 	next = f.current
 	next.Secret = token.NewSecret()

@@ -35,6 +35,8 @@ type Result struct {
 	Renewed bool   `json:"renewed"`
 	// Repeated says that the cluster had forgotten the value, and now accepts it with a new expiry.
 	Repeated bool `json:"repeated,omitempty"`
+	// NotDurable is a localfile.ErrNotDurable about the renewed file, or nil. The saved value then stays beside the file.
+	NotDurable error `json:"-"`
 }
 
 func (r Result) due() bool { return r.Renewable && r.DueInMillis == 0 }
@@ -107,7 +109,9 @@ func renewLocked(ctx context.Context, c *client.Client, f *file) (Result, error)
 }
 
 func finish(f *file, next token.Bearer, result Result) (Result, error) {
-	if err := f.replace(next); err != nil {
+	if err := f.replace(next); errors.Is(err, localfile.ErrNotDurable) {
+		result.NotDurable = err
+	} else if err != nil {
 		return Result{}, fmt.Errorf("the token was renewed, and its new secret is in %s until the next attempt succeeds: %w", f.nextPath, err)
 	}
 	result.Renewed = true

@@ -23,7 +23,7 @@ func (c *devCluster) elasticPassword(p *cli.Program, given string) (string, erro
 	case given != "":
 		return given, nil
 	case c.bootstrapped:
-		return c.password, localfile.Write(file, []byte(c.password+"\n"))
+		return c.password, p.WarnIfNotDurable(localfile.Write(file, []byte(c.password+"\n")))
 	case cli.Exists(file):
 		return p.ReadSecret(file)
 	}

@@ -55,7 +55,7 @@ func createJoinSecret(p *cli.Program, path string) error {
 	}
 	warnings, err = localfile.WriteShared(path, []byte(newJoinSecret().Reveal()+"\n"))
 	p.Warn(warnings)
-	return err
+	return p.WarnIfNotDurable(err)
 }
 
 // checkJoinSecret checks an existing file. It does not replace a bad secret, which other

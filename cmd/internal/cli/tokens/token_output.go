@@ -147,7 +147,7 @@ func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account str
 	again := c.Command("jeton token rotate", strings.TrimSpace("--grace 0 "+enrollFlag(response.Token.EnrollBy != 0)), name)
 	if o.file != nil {
 		savedIn, err := o.file.Commit(text.Bytes())
-		if err == nil && o.file.Narrows {
+		if err = p.WarnIfNotDurable(err); err == nil && o.file.Narrows {
 			p.Notef("warning: the file's group and others can no longer read %s; if a program needs that, restore the mode with chmod, or with 'setfacl -m g::r' if the file has an ACL", o.path)
 		}
 		switch {

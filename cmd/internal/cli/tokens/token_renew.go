@@ -77,7 +77,7 @@ With --identity, the command also updates the directory when the cluster's CA or
 		case !result.Renewable:
 			return fmt.Errorf("cannot renew %s: %s", result.Token, cli.Visible(result.Reason))
 		}
-		if err := renewal.CheckFile(*path); err != nil {
+		if err := cmp.Or(p.WarnIfNotDurable(result.NotDurable), renewal.CheckFile(*path)); err != nil {
 			p.Notef("warning: %s", cli.Visible(err.Error()))
 		}
 		text := fmt.Sprintf("%s is not due until %s, and expires %s\n", result.Token, cli.Minute(time.Now().UnixMilli()+result.DueInMillis), cli.Minute(result.Expiration))
@@ -87,7 +87,7 @@ With --identity, the command also updates the directory when the cluster's CA or
 		if result.Repeated {
 			text = fmt.Sprintf("repeated the renewal of %s, which the cluster had forgotten; it expires %s\n", result.Token, cli.Minute(result.Expiration))
 		}
-		return cmp.Or(p.Print(output, result, cli.Text(text)), c.Explained(caErr), addressErr)
+		return cmp.Or(p.Print(output, result, cli.Text(text)), c.Explained(p.WarnIfNotDurable(caErr)), p.WarnIfNotDurable(addressErr))
 	}
 	return cmd
 }
