@@ -105,6 +105,10 @@ func (b *backups) one(ctx context.Context) bool {
 		b.stats.failures++
 	}
 	b.mu.Unlock()
+	if errors.Is(err, localfile.ErrNotDurable) { // without pruning, an attempt every minute would fill the disk
+		b.n.log.Error("a backup was made, but its sync failed, so older backups are kept; check the disk", "error", err)
+		return true
+	}
 	if err != nil {
 		if b.n.ctx.Err() == nil {
 			b.n.log.Error("cannot make a backup; trying again", "path", backupDir(s), "error", err)

@@ -64,7 +64,11 @@ const identityFormat, checkedFormat = 1, 2
 // first setPhase writes it, so a start that fails before leaves no id that copies of the
 // directory would share.
 func openIdentity(dir string) (*identity, error) {
-	if err := localfile.MkdirPrivate(dir); err != nil {
+	err := localfile.MkdirPrivate(dir)
+	if err == nil { // the previous process may have renamed a file without syncing the directory
+		err = localfile.SyncDir(dir)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("path.data: %w", err)
 	}
 	return readIdentity(dir)
@@ -154,16 +158,26 @@ func (id *identity) save(format int, p phase) error {
 	if err := id.checkOwnDirectoryLocked(); err != nil {
 		return err
 	}
-	id.stored = id.ID
-	return integrity.WriteJSON(id.path(identityFile), &identity{Format: format, ID: id.ID, Phase: p})
+	err := integrity.WriteJSON(id.path(identityFile), &identity{Format: format, ID: id.ID, Phase: p})
+	if err == nil || errors.Is(err, localfile.ErrNotDurable) {
+		id.stored = id.ID
+	}
+	return err
 }
 
-// become makes the directory that of a new node, which never bootstraps.
+// become makes the directory that of a new node, which never bootstraps. After an error the node keeps its id,
+// so that the next attempt writes the file again.
 func (id *identity) become(newID string) error {
 	id.mu.Lock()
+	defer id.mu.Unlock()
+	previous := id.ID
 	id.ID = newID
-	id.mu.Unlock()
-	return id.setPhase(phaseJoining)
+	if err := id.save(id.Format, phaseJoining); err != nil {
+		id.ID = previous
+		return err
+	}
+	id.Phase = phaseJoining
+	return nil
 }
 
 // errRemoved says that the directory's node was removed, and how to join again.

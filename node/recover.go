@@ -131,6 +131,9 @@ func adoptEarlier(id *identity, r *recovery) (_ *recovery, err error) {
 
 // resume does the remaining steps.
 func (o RecoverOptions) resume(id *identity, r *recovery) error {
+	if err := localfile.SyncDir(id.dir); err != nil { // an earlier call may have failed to sync the plan
+		return unfinishedRecovery(err)
+	}
 	for _, s := range []struct {
 		name string
 		do   func(*identity, *recovery) error
@@ -143,10 +146,14 @@ func (o RecoverOptions) resume(id *identity, r *recovery) error {
 			}
 		}
 		if err := s.do(id, r); err != nil {
-			return fmt.Errorf("%w; nothing is lost: run `jeton node recover --confirm` again", err)
+			return unfinishedRecovery(err)
 		}
 	}
 	return nil
+}
+
+func unfinishedRecovery(err error) error {
+	return fmt.Errorf("%w; nothing is lost: run `jeton node recover --confirm` again", err)
 }
 
 func readRecovery(id *identity) (*recovery, error) {
@@ -192,6 +199,8 @@ func (o RecoverOptions) decide(ctx context.Context, id *identity) (r *recovery, 
 	}
 	if err = integrity.WriteJSON(id.path(recoveryFile), r); id.lacks(recoveryFile) {
 		err = errors.Join(err, undo())
+	} else if err != nil { // the plan keeps the node from starting
+		err = unfinishedRecovery(err)
 	}
 	return r, nil, err
 }

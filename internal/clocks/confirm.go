@@ -1,8 +1,11 @@
 package clocks
 
 import (
+	"errors"
 	"fmt"
 	"time"
+
+	"jeton/internal/system/localfile"
 )
 
 // Confirm ends the hold, or returns why it refuses. The voters' time must match now, which is the operator's
@@ -18,7 +21,10 @@ func (c *Clock) Confirm(now time.Time) (refusal string) {
 		return "compared with your clock, the cluster is " + Difference(offset) + "; correct the clock that is wrong"
 	}
 	confirmed := solo{reached: v.reached, observed: v.reached, saved: time.Now()}
-	if err := c.write(confirmed); err != nil {
+	if err := c.write(confirmed); errors.Is(err, localfile.ErrNotDurable) { // a restart would end the hold too
+		c.cfg.Logger.Warn("cannot sync the confirmed time; trying again", "error", err)
+		confirmed.saved = time.Time{}
+	} else if err != nil {
 		return fmt.Sprintf("it cannot save the time: %v; check its disk", err)
 	}
 	c.solo, v.believed, v.holdEnd, v.jumped = confirmed, v.reached, 0, false

@@ -134,7 +134,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/clocks",
-		ours: []string{"internal/integrity", "cluster/peer", "internal/fanout"},
+		ours: []string{"internal/integrity", "internal/system/localfile", "cluster/peer", "internal/fanout"},
 	},
 	{
 		pkg:  "internal/fanout",

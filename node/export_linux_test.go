@@ -1,0 +1,6 @@
+package node
+
+import "context"
+
+// BackUp makes a scheduled backup now.
+func (n *Node) BackUp(ctx context.Context) { n.backups.one(ctx) }
