@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"jeton/client"
+	"jeton/internal/testing/disktest"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
@@ -30,20 +30,24 @@ const (
 const electedMessage = "this node leads the cluster"
 
 type cluster struct {
-	t     *testing.T
-	nodes []*node
+	t       *testing.T
+	program string
+	nodes   []*node
 }
 
 type node struct {
 	*programtest.Process
-	link *link
-	disk disk
+	// machine is the thread from which each process inherits its network namespace and seccomp filter, so neither
+	// needs a name.
+	machine disktest.Thread
+	link    *link
+	disk    disk
 }
 
-// startCluster forms a cluster of three voters with default timing, and a read replica if the row needs one.
-func startCluster(t *testing.T, r row) *cluster {
+// formCluster starts three voters with default timing, and a fourth node if the row needs one.
+func formCluster(t *testing.T, program string, r row) *cluster {
 	const clientHost = 100
-	c, lan := &cluster{t: t}, &network{subnet: subnets.Add(1), mtu: cmp.Or(r.mtu, 1500)}
+	c, lan := &cluster{t: t, program: program}, &network{subnet: subnets.Add(1), mtu: cmp.Or(r.mtu, 1500)}
 	lan.connect(t, clientHost)
 	c.add(lan, r.leaderWithin, "--bootstrap")
 	c.nodes[leader].WaitLogged(electedMessage) // a reworded message would hide every handover
@@ -53,6 +57,13 @@ func startCluster(t *testing.T, r row) *cluster {
 		must(t, err)
 		c.add(lan, nil, "--join", token.Reveal())
 	}
+	return c
+}
+
+// startCluster forms a row's cluster, and waits until it has no findings.
+func startCluster(t *testing.T, program string, r row) *cluster {
+	c := formCluster(t, program, r)
+	admin := c.client(c.nodes[leader])
 	if r.at == replica {
 		must(t, admin.DemoteNode(t.Context(), c.nodes[replica].Name))
 	}
@@ -73,28 +84,26 @@ func startCluster(t *testing.T, r row) *cluster {
 	return c
 }
 
-// add starts a node on a new machine. The node inherits its network namespace and seccomp filter from a thread that
-// ends afterwards, so neither needs a name or a cleanup.
+// add starts a node on a new machine.
 func (c *cluster) add(lan *network, within []string, flags ...string) {
-	n := &node{Process: programtest.NewProcess(c.t, fmt.Sprint("node", len(c.nodes)+1))}
-	n.Program, n.Within = *program, within
+	n := new(node)
+	n.machine = disktest.NewThread(c.t, n.disk.sync, disktest.Fsync, disktest.Fdatasync)
+	n.Process = programtest.NewProcess(c.t, fmt.Sprint("node", len(c.nodes)+1))
+	n.Program, n.Within = c.program, within
 	c.nodes = append(c.nodes, n)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		runtime.LockOSThread()
+	n.machine.Do(func() {
 		must(c.t, unix.Unshare(unix.CLONE_NEWNET))
 		n.link = lan.connect(c.t, len(c.nodes))
-		listener := interceptSyncs(c.t)
-		n.Ports = []string{"-E", "network.host=" + n.link.address}
-		n.HTTPAddress = n.link.address + ":9200"
-		n.Start(append(flags, "-E", "xpack.security.authc.password_hashing.algorithm=bcrypt4")...)
-		go n.disk.serve(listener, n.HasEnded)
-	}()
-	if <-done; c.t.Failed() {
-		c.t.FailNow()
-	}
+	})
+	n.Ports = []string{"-E", "network.host=" + n.link.address}
+	n.HTTPAddress = n.link.address + ":9200"
+	n.start(flags...)
 	n.Ready()
+}
+
+// start starts the node's process on its machine.
+func (n *node) start(flags ...string) {
+	n.machine.Do(func() { n.Start(append(flags, "-E", "xpack.security.authc.password_hashing.algorithm=bcrypt4")...) })
 }
 
 func (c *cluster) caFile() string { return filepath.Join(c.nodes[leader].Dir, "data", "ca.crt") }

@@ -30,7 +30,7 @@ func (c *cluster) status(nodes []*node) (s sample) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
 	defer cancel()
 	var stderr strings.Builder
-	cmd := exec.CommandContext(ctx, *program, "status", "-o", "json")
+	cmd := exec.CommandContext(ctx, c.program, "status", "-o", "json")
 	cmd.Env = []string{"JETON_URL=" + urls(nodes), "JETON_CACERT=" + c.caFile(), "JETON_USER=elastic", "JETON_PASSWORD=" + programtest.Password}
 	cmd.Stderr = &stderr
 	out, exit := cmd.Output()

@@ -80,7 +80,7 @@ var rows = []row{
 	{name: "ControlDistantReplica", at: replica, fault: roundTripTakes(150 * time.Millisecond), control: true},
 }
 
-var program = flag.String("gray.program", "", "test this program instead of building one")
+var programFlag = flag.String("gray.program", "", "test this program instead of building one")
 
 func TestMain(m *testing.M) {
 	slog.SetDefault(slog.New(slog.DiscardHandler)) // the middleware logs each check that no node decides
@@ -88,20 +88,26 @@ func TestMain(m *testing.M) {
 	testkit.Main(m)
 }
 
-func TestGray(t *testing.T) {
+// prepare moves the test into its own namespaces, and returns the program.
+func prepare(t *testing.T) string {
 	testkit.OnlyIn(t, testkit.Gray)
 	programtest.EnterNamespaces(t, "--net")
-	if *program == "" {
-		*program = programtest.MustBuild(t)
+	if *programFlag != "" {
+		return *programFlag
 	}
+	return programtest.MustBuild(t)
+}
+
+func TestGray(t *testing.T) {
+	program := prepare(t)
 	for _, r := range rows {
-		t.Run(r.name, r.play)
+		t.Run(r.name, func(t *testing.T) { r.play(t, program) })
 	}
 }
 
-func (r row) play(t *testing.T) {
+func (r row) play(t *testing.T, program string) {
 	t.Parallel()
-	tr := startTraffic(startCluster(t, r), r)
+	tr := startTraffic(startCluster(t, program, r), r)
 	time.Sleep(time.Until(tr.faultAt))
 	r.fault(tr, tr.nodes[r.at])
 	time.Sleep(faultEnd)
