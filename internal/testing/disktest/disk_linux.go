@@ -72,15 +72,25 @@ func XFS(t testing.TB) Disk {
 
 func mount(t testing.TB, size int64, options string, mkfs ...string) Disk {
 	t.Helper()
-	d := Disk{Dir: t.TempDir(), image: filepath.Join(t.TempDir(), "image")}
-	must(t, errors.Join(os.WriteFile(d.image, nil, 0o600), os.Truncate(d.image, size)))
-	for _, words := range [][]string{append(mkfs, d.image), {"mount", "-o", options, d.image, d.Dir}} {
-		if out, err := exec.CommandContext(t.Context(), words[0], words[1:]...).CombinedOutput(); err != nil {
-			t.Skipf("nothing can be mounted here: %v %s", err, out)
-		}
-	}
+	image := filepath.Join(t.TempDir(), "image")
+	must(t, errors.Join(os.WriteFile(image, nil, 0o600), os.Truncate(image, size)))
+	runOrSkip(t, append(mkfs, image)...)
+	return mountImage(t, image, options)
+}
+
+func mountImage(t testing.TB, image, options string) Disk {
+	t.Helper()
+	d := Disk{Dir: t.TempDir(), image: image}
+	runOrSkip(t, "mount", "-o", options, d.image, d.Dir)
 	t.Cleanup(func() { must(t, syscall.Unmount(d.Dir, syscall.MNT_DETACH)) }) // that also frees the loop device
 	return d
+}
+
+func runOrSkip(t testing.TB, words ...string) {
+	t.Helper()
+	if out, err := exec.CommandContext(t.Context(), words[0], words[1:]...).CombinedOutput(); err != nil {
+		t.Skipf("nothing can be mounted here: %v %s", err, out)
+	}
 }
 
 // Fill uses up the disk's space, until undo is called.
