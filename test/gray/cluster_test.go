@@ -46,7 +46,6 @@ type node struct {
 
 // formCluster starts three voters with default timing, and a fourth node if the row needs one.
 func formCluster(t *testing.T, program string, r row) *cluster {
-	const clientHost = 100
 	c, lan := &cluster{t: t, program: program}, &network{subnet: subnets.Add(1), mtu: cmp.Or(r.mtu, 1500)}
 	lan.connect(t, clientHost)
 	c.add(lan, r.leaderWithin, "--bootstrap")

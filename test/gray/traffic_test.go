@@ -158,11 +158,16 @@ func (tr *traffic) createAndRevoke(by caller, name string) {
 
 // check returns nil if a service behind the middleware admits the token.
 func (c caller) check(ctx context.Context, token client.Secret) error {
+	if status := c.statusFor(ctx, token); status != http.StatusOK {
+		return fmt.Errorf("status %d", status)
+	}
+	return nil
+}
+
+// statusFor returns how a service behind the middleware responds to the token.
+func (c caller) statusFor(ctx context.Context, token client.Secret) int {
 	w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil)
 	r.Header.Set("Authorization", "Bearer "+token.Reveal())
 	c.Protect(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), "account="+account).ServeHTTP(w, r)
-	if w.Code != http.StatusOK {
-		return fmt.Errorf("status %d", w.Code)
-	}
-	return nil
+	return w.Code
 }
