@@ -2,10 +2,6 @@ package disktest
 
 import (
 	"path/filepath"
-	"runtime"
-	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -18,23 +14,12 @@ func InterceptCall(t testing.TB, dir string, decide func(Call) unix.Errno, f fun
 	t.Helper()
 	dir, err := filepath.EvalSymlinks(dir)
 	must(t, err)
-	var running sync.WaitGroup
-	var ended atomic.Bool
-	running.Go(func() {
-		defer ended.Store(true)
-		runtime.LockOSThread()
-		listener := InterceptThread(t, Open, List, Read, Pwrite, Truncate, Fsync, Rename, Mkdir, Remove)
-		go listener.Serve(func(c Call) unix.Errno {
-			if !strings.HasPrefix(c.Path+"/", dir+"/") {
-				return 0
-			}
-			return decide(c)
-		}, ended.Load)
-		f()
-	})
-	if running.Wait(); t.Skipped() {
-		t.SkipNow()
-	}
+	NewThread(t, func(c Call) unix.Errno {
+		if !c.Below(dir) {
+			return 0
+		}
+		return decide(c)
+	}, Open, List, Read, Pwrite, Truncate, Fsync, Rename, Mkdir, Remove).Do(f)
 }
 
 // FailDirSync calls f, in which every sync of the directory fails.

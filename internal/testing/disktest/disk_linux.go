@@ -28,14 +28,7 @@ func InNamespace(t *testing.T, test func(t *testing.T)) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can mount a disk")
 	}
-	args := []string{"-test.v", "-test.run=^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"}
-	flag.Visit(func(f *flag.Flag) {
-		if !strings.HasPrefix(f.Name, "test.") || f.Name == "test.timeout" {
-			args = append(args, "-"+f.Name+"="+f.Value.String())
-		}
-	})
-	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
-	cmd.Env = append(os.Environ(), insideVariable+"=1")
+	cmd := secondProcess(t, insideVariable)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
 	out, err := cmd.CombinedOutput()
 	if errors.Is(err, os.ErrPermission) || err == nil && bytes.Contains(out, []byte("--- SKIP")) {
@@ -43,6 +36,19 @@ func InNamespace(t *testing.T, test func(t *testing.T)) {
 	}
 	t.Logf("%s", out)
 	must(t, err)
+}
+
+// secondProcess returns a command that runs the test again, with a variable set.
+func secondProcess(t *testing.T, variable string) *exec.Cmd {
+	args := []string{"-test.v", "-test.run=^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"}
+	flag.Visit(func(f *flag.Flag) {
+		if !strings.HasPrefix(f.Name, "test.") || f.Name == "test.timeout" {
+			args = append(args, "-"+f.Name+"="+f.Value.String())
+		}
+	})
+	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
+	cmd.Env = append(os.Environ(), variable+"=1")
+	return cmd
 }
 
 // Disk is a file system that stays mounted until its test ends. The process must have its own mount namespace.

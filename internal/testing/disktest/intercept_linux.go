@@ -50,7 +50,13 @@ type Listener struct{ fd uintptr }
 // removed, so the caller must lock its goroutine to the thread, and never unlock it.
 func InterceptThread(t testing.TB, ops ...Op) Listener {
 	t.Helper()
-	filter := []unix.SockFilter{{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}} // the number of the system call
+	return intercept(t, nil, 0, ops)
+}
+
+// intercept installs a filter that begins with the given instructions.
+func intercept(t testing.TB, filter []unix.SockFilter, flags uintptr, ops []Op) Listener {
+	t.Helper()
+	filter = append(filter, unix.SockFilter{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}) // the number of the system call
 	for _, op := range ops {
 		filter = append(filter,
 			unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ, K: uint32(op), Jf: 1},
@@ -62,7 +68,7 @@ func InterceptThread(t testing.TB, ops ...Op) Listener {
 		must(t, unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0))
 	}
 	// Without WAIT_KILLABLE_RECV, each signal of the Go runtime would restart the call.
-	const flags = unix.SECCOMP_FILTER_FLAG_NEW_LISTENER | unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV
+	flags |= unix.SECCOMP_FILTER_FLAG_NEW_LISTENER | unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV
 	fd, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(&program)))
 	if errno != 0 {
 		t.Skipf("no seccomp listener can be created: %v; use Linux 5.19 or newer", errno)
@@ -97,14 +103,18 @@ func (l Listener) Serve(decide func(Call) unix.Errno, ended func() bool) {
 		if _, err := unix.Poll(poll, 1000); err != nil || poll[0].Revents&unix.POLLIN == 0 {
 			continue
 		}
-		var call notification
-		if _, _, errno := unix.Syscall(unix.SYS_IOCTL, l.fd, unix.SECCOMP_IOCTL_NOTIF_RECV, uintptr(unsafe.Pointer(&call))); errno != 0 {
-			continue // a signal has interrupted the call, and the kernel restarts it
+		if call, ok := l.receive(); ok {
+			calls.Go(func() { l.respond(call.id, decide(Call{call.op, call.path()})) })
 		}
-		calls.Go(func() { l.respond(call.id, decide(Call{call.op, call.path()})) })
 	}
 	calls.Wait()
 	_ = unix.Close(int(l.fd))
+}
+
+// receive waits for a call. It fails if a signal has interrupted the call, which the kernel then restarts.
+func (l Listener) receive() (call notification, ok bool) {
+	_, _, errno := unix.Syscall(unix.SYS_IOCTL, l.fd, unix.SECCOMP_IOCTL_NOTIF_RECV, uintptr(unsafe.Pointer(&call)))
+	return call, errno == 0
 }
 
 func (l Listener) respond(id uint64, failure unix.Errno) {
