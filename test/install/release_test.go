@@ -56,8 +56,8 @@ func TestAReleaseIsPublishedAndInstalled(t *testing.T) {
 			return
 		}
 		shell(t, files, `deb=$(dpkg-deb --field "$1" Version) rpm=$(rpm -qp --queryformat '%{VERSION}' *.x86_64.rpm)
-			for pair in "0.7.0 $deb" "$deb $2"; do dpkg --compare-versions "${pair% *}" lt "${pair#* }"; done
-			test "$(rpm --eval "%{lua: print(rpm.vercmp('0.7.0', '$rpm') + rpm.vercmp('$rpm', '$2'))}")" = -2`, deb, next)
+			for pair in "0.8.0 $deb" "$deb $2"; do dpkg --compare-versions "${pair% *}" lt "${pair#* }"; done
+			test "$(rpm --eval "%{lua: print(rpm.vercmp('0.8.0', '$rpm') + rpm.vercmp('$rpm', '$2'))}")" = -2`, deb, next)
 	})
 
 	t.Run("the deb runs the README's demonstration", func(t *testing.T) {
