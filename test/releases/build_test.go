@@ -9,19 +9,21 @@ import (
 
 // The commits of the releases.
 const (
-	firstRelease  = "ce82578"
-	secondRelease = "dda1b1e"
-	thirdRelease  = "4dc7338"
-	fourthRelease = "63ae083e"
-	fifthRelease  = "8e6a1936"
-	sixthRelease  = "66b49c23"
-	latestRelease = "a248c1ed"
+	firstRelease   = "ce82578"
+	secondRelease  = "dda1b1e"
+	thirdRelease   = "4dc7338"
+	fourthRelease  = "63ae083e"
+	fifthRelease   = "8e6a1936"
+	sixthRelease   = "66b49c23"
+	seventhRelease = "a248c1ed"
+	latestRelease  = "d3eca76a"
 )
 
 // The feature levels of the releases to which a cluster can return. The working tree may have a higher level.
 const (
-	sixthLevel  = 12
-	latestLevel = 15
+	sixthLevel   = 12
+	seventhLevel = 15
+	latestLevel  = 17
 )
 
 const repository = "../.."

@@ -6,7 +6,15 @@ import (
 )
 
 func TestAListOfTokensIsRevokedAtEveryNodeBelowALeaderOfTheLatestRelease(t *testing.T) {
-	old, next := release(t, latestRelease), current(t)
+	wantListRevokedBelow(t, release(t, latestRelease))
+}
+
+func TestAListOfTokensIsRevokedAtEveryNodeBelowALeaderOfTheSeventhRelease(t *testing.T) {
+	wantListRevokedBelow(t, release(t, seventhRelease))
+}
+
+func wantListRevokedBelow(t *testing.T, old string) {
+	next := current(t)
 	nodes := newCluster(t, old)
 	nodes[2].stop()
 	nodes[2].start(next)

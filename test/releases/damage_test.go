@@ -44,7 +44,15 @@ func (n *node) waitVoters(want int) {
 }
 
 func TestThisBuildAndTheLatestReleaseRepairEachOthersNodes(t *testing.T) {
-	old, next := release(t, latestRelease), current(t)
+	wantMutualRepairs(t, release(t, latestRelease), latestLevel)
+}
+
+func TestThisBuildAndTheSeventhReleaseRepairEachOthersNodes(t *testing.T) {
+	wantMutualRepairs(t, release(t, seventhRelease), seventhLevel)
+}
+
+func wantMutualRepairs(t *testing.T, old string, oldLevel int) {
+	next := current(t)
 	nodes := newCluster(t, old)
 	token := nodes[0].createToken("elastic/kibana", "kept", "")
 	nodes[1].damageAndRepair(next)
@@ -56,17 +64,28 @@ func TestThisBuildAndTheLatestReleaseRepairEachOthersNodes(t *testing.T) {
 	for _, n := range nodes {
 		n.process.ForgetLog() // each leader has logged the damage too
 	}
-	// Releases of different levels do not compare their states.
-	for _, n := range []*node{nodes[0], nodes[2]} {
-		n.stop()
-		n.start(next)
+	if oldLevel < fsm.Level { // releases of different levels do not compare their states
+		for _, n := range []*node{nodes[0], nodes[2]} {
+			n.stop()
+			n.start(next)
+		}
 	}
 	nodes[0].until("is at the level of this build", func() bool { return nodes[0].clusterLevel() == fsm.Level })
 	nodes[0].command(old, "node", "verify")
 }
 
 func TestThisBuildAndTheLatestReleaseReportEachOthersProblems(t *testing.T) {
-	old, next := release(t, latestRelease), current(t)
+	wantMutualReports(t, release(t, latestRelease), damagedFileReports)
+}
+
+func TestThisBuildAndTheSeventhReleaseReportEachOthersProblems(t *testing.T) {
+	wantMutualReports(t, release(t, seventhRelease), []step{{"status", "at node1, "}, {"status", "at node2, "}})
+}
+
+var damagedFileReports = []step{{"status", "critical: node1 has a damaged file"}, {"status", "critical: node2 has a damaged file"}}
+
+func wantMutualReports(t *testing.T, old string, oldReports []step) {
+	next := current(t)
 	nodes := newCluster(t, old)
 	nodes[2].stop()
 	nodes[2].start(next)
@@ -76,8 +95,8 @@ func TestThisBuildAndTheLatestReleaseReportEachOthersProblems(t *testing.T) {
 		defer n.process.ForgetLog() // the damage is real
 	}
 	for _, n := range nodes[1:] {
-		n.commands(next, []step{{"status", "critical: node1 has a damaged file"}, {"status", "critical: node2 has a damaged file"}})
-		n.commands(old, []step{{"status", "at node1, "}, {"status", "at node2, "}})
+		n.commands(next, damagedFileReports)
+		n.commands(old, oldReports)
 	}
 }
 

@@ -38,6 +38,7 @@ type goldenStory struct {
 	level7       level7
 	level12      level12
 	level15      level15
+	level17      level17
 	lostNode     string // its id
 }
 
@@ -62,6 +63,7 @@ func TestWriteGolden(t *testing.T) {
 	g.bootstrap(g.program)
 	hasLevel12 := !slices.Contains([]string{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease}, *golden)
 	hasLevel15 := hasLevel12 && *golden != sixthRelease
+	hasLevel17 := hasLevel15 && *golden != seventhRelease
 	if hasLevel15 {
 		g.restoreOtherCluster()
 	}
@@ -92,6 +94,9 @@ func TestWriteGolden(t *testing.T) {
 		}
 		if hasLevel15 {
 			g.changeLevel15()
+		}
+		if hasLevel17 {
+			g.changeLevel17()
 		}
 		g.recordLastingResponses()
 	}
@@ -139,6 +144,10 @@ func TestWriteGolden(t *testing.T) {
 	if hasLevel15 {
 		g.packDamagedCluster()
 		g.recordLevel15(snapshot)
+	}
+	if hasLevel17 {
+		g.packPassingFault()
+		g.recordLevel17(snapshot)
 	}
 	must(t, os.CopyFS(out, os.DirFS(g.out)))
 }

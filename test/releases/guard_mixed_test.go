@@ -120,7 +120,15 @@ func (g *guard) wantGuarantee(token string) {
 }
 
 func TestAGuardOfTheLatestReleaseWorksWithNewNodes(t *testing.T) {
-	old, next := release(t, latestRelease), current(t)
+	wantOldGuardWithAutoTLS(t, release(t, latestRelease))
+}
+
+func TestAGuardOfTheSeventhReleaseWorksWithNewNodes(t *testing.T) {
+	wantOldGuardWithAutoTLS(t, release(t, seventhRelease))
+}
+
+func wantOldGuardWithAutoTLS(t *testing.T, old string) {
+	next := current(t)
 	g, token := startGuarded(t, next, old)
 	encrypted := startAutoTLS(g.node, old)
 	encrypted.wantCalledThrough(next, fsm.Level, token)
@@ -150,9 +158,17 @@ func TestAGuardOfTheFourthReleaseWorksWithNewNodes(t *testing.T) {
 }
 
 func TestANewGuardWorksWithNodesOfTheLatestRelease(t *testing.T) {
-	old, next := release(t, latestRelease), current(t)
+	wantNewGuardWithAutoTLS(t, release(t, latestRelease), latestLevel)
+}
+
+func TestANewGuardWorksWithNodesOfTheSeventhRelease(t *testing.T) {
+	wantNewGuardWithAutoTLS(t, release(t, seventhRelease), seventhLevel)
+}
+
+func wantNewGuardWithAutoTLS(t *testing.T, old string, oldLevel int) {
+	next := current(t)
 	g, token := startGuarded(t, old, next)
-	startAutoTLS(g.node, next).wantCalledThrough(old, latestLevel, token)
+	startAutoTLS(g.node, next).wantCalledThrough(old, oldLevel, token)
 	g.wantGuarantee(token)
 }
 

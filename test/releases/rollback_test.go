@@ -18,8 +18,52 @@ func holdLevel(level int, nodes ...*node) {
 	}
 }
 
+// This build has the feature level of the latest release, so the way back needs no preparation.
+func TestAClusterOfThisBuildReturnsToTheLatestReleaseWithoutHoldingItsLevel(t *testing.T) {
+	old, next := release(t, latestRelease), current(t)
+	nodes := newCluster(t, next)
+	first, resumed := nodes[0], nodes[1]
+	if level := first.clusterLevel(); level != latestLevel {
+		t.Fatalf("the cluster is at feature level %d, so it cannot return to a release of level %d", level, latestLevel)
+	}
+	c := newClinic(first, next)
+	revoked := first.createToken("clinic/desk", "leaked", "")
+	first.do(http.MethodDelete, tokenPath("clinic/desk", "leaked"), "")
+	id := resumed.id()
+	resumed.moveLogAway()
+	resumed.moveLogBack()
+	resumed.waitResumed()
+	first.waitGreen(next)
+	first.command(next, "backup", "save", "new.backup")
+
+	for _, n := range nodes {
+		if n == nodes[2] { // a crash leaves log entries to replay
+			n.process.Kill()
+		}
+		n.stop()
+		n.start(old)
+		n.waitGreen(old)
+		n.takeLeadership(old)
+		c.wantHonoured(old, nodes...)
+		n.wantStatus(http.StatusUnauthorized, "a revoked token", revoked)
+		n.command(old, "node", "verify")
+	}
+	if resumed.id() != id {
+		t.Errorf("%s was replaced", resumed.name)
+	}
+	first.command(old, "backup", "restore", "new.backup")
+	c.wantHonoured(old, nodes...)
+	for _, n := range nodes {
+		n.process.ForgetLog() // the leader has logged the fault too
+	}
+}
+
 func TestAHeldClusterReturnsToTheLatestReleaseAfterRealUseAndIsUpgradedAgain(t *testing.T) {
 	wantReturnAfterRealUse(t, release(t, latestRelease), latestLevel)
+}
+
+func TestAHeldClusterReturnsToTheSeventhReleaseAfterRealUseAndIsUpgradedAgain(t *testing.T) {
+	wantReturnAfterRealUse(t, release(t, seventhRelease), seventhLevel)
 }
 
 func TestAHeldClusterReturnsToTheSixthReleaseAfterRealUseAndIsUpgradedAgain(t *testing.T) {
@@ -103,6 +147,10 @@ func wantReturnAfterRealUse(t *testing.T, old string, oldLevel int) {
 
 func TestAHeldClusterThatWasCreatedAndRecoveredByThisBuildRunsOnTheLatestRelease(t *testing.T) {
 	wantReturnAfterRecovery(t, release(t, latestRelease), latestLevel)
+}
+
+func TestAHeldClusterThatWasCreatedAndRecoveredByThisBuildRunsOnTheSeventhRelease(t *testing.T) {
+	wantReturnAfterRecovery(t, release(t, seventhRelease), seventhLevel)
 }
 
 func TestAHeldClusterThatWasCreatedAndRecoveredByThisBuildRunsOnTheSixthRelease(t *testing.T) {

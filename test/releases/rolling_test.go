@@ -52,6 +52,10 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 	wantUpgradeSinceSixthRelease(t, release(t, latestRelease), latestLevel)
 }
 
+func TestAClusterOfTheSeventhReleaseIsUpgradedNodeByNode(t *testing.T) {
+	wantUpgradeSinceSixthRelease(t, release(t, seventhRelease), seventhLevel)
+}
+
 func TestAClusterOfTheSixthReleaseIsUpgradedNodeByNode(t *testing.T) {
 	wantUpgradeSinceSixthRelease(t, release(t, sixthRelease), sixthLevel)
 }
