@@ -47,31 +47,42 @@ func forEachReleaseSinceLevel15(t *testing.T, test func(t *testing.T, release st
 	})
 }
 
-// options makes a cluster's clock continue from the moment when the release wrote its files.
-func (g goldenLevel15) options() nodetest.Options {
+// optionsAt makes a cluster's clock continue from the given time, whatever the date is.
+func optionsAt(now time.Time) nodetest.Options {
 	var then clock
-	then.pass(time.Until(g.Written))
+	then.pass(time.Until(now))
 	return nodetest.Options{Settings: []string{story.TokenServiceOn}, Tune: then.tune}
 }
 
-// verifiedRoot returns the root of bank/vault, and checks that it verifies the certificate that the node gives a guard.
 func (g goldenLevel15) verifiedRoot(t *testing.T, n *nodetest.Node) string {
 	t.Helper()
-	root, _ := story.Must(t, n, http.MethodGet, "/_jeton/service/bank/vault/_root", "").JSON(t)["root"].(string)
-	roots := testkit.CertPool(root)
-	if _, err := g.guardCertificate(t, n).Verify(x509.VerifyOptions{DNSName: "vault.example", Roots: roots, CurrentTime: g.Written.Add(30 * time.Minute)}); err != nil {
-		t.Errorf("the guard's certificate from %s: %v", n.Name, err)
+	return goldenGuard{"bank/vault", g.GuardToken}.verifiedRoot(t, n, g.Written, "vault.example")
+}
+
+// goldenGuard is a service with automatic TLS, and a token of that service's account.
+type goldenGuard struct{ service, token string }
+
+// verifiedRoot returns the service's root, and checks that it verifies the certificate that the node gives a guard.
+// The node's clock must have started at written.
+func (g goldenGuard) verifiedRoot(t *testing.T, n *nodetest.Node, written time.Time, hosts ...string) string {
+	t.Helper()
+	root, _ := story.Must(t, n, http.MethodGet, "/_jeton/service/"+g.service+"/_root", "").JSON(t)["root"].(string)
+	certificate := g.certificate(t, n)
+	for _, host := range hosts {
+		if _, err := certificate.Verify(x509.VerifyOptions{DNSName: host, Roots: testkit.CertPool(root), CurrentTime: written.Add(30 * time.Minute)}); err != nil {
+			t.Errorf("the guard's certificate from %s: %v", n.Name, err)
+		}
 	}
 	return strings.TrimSpace(root)
 }
 
-// guardCertificate speaks the guard protocol itself. If this package's tests imported jeton/client, every module that
+// certificate speaks the guard protocol itself. If this package's tests imported jeton/client, every module that
 // imports the server would need a replace line for the client.
-func (g goldenLevel15) guardCertificate(t *testing.T, n *nodetest.Node) *x509.Certificate {
+func (g goldenGuard) certificate(t *testing.T, n *nodetest.Node) *x509.Certificate {
 	t.Helper()
 	send := func(r lending.Request) (response lending.Response) {
 		body, _ := json.Marshal(r) // strings and numbers
-		a := story.Must(t, n, http.MethodPost, "/_jeton/service/bank/vault/_lease", string(body), nodetest.Bearer(g.GuardToken))
+		a := story.Must(t, n, http.MethodPost, "/_jeton/service/"+g.service+"/_lease", string(body), nodetest.Bearer(g.token))
 		story.Decode(t, a.Body, &response)
 		return response
 	}
@@ -128,7 +139,7 @@ func TestAServiceKeepsItsRootInTheGoldenDataDirectories(t *testing.T) {
 			t.Run(kind, func(t *testing.T) {
 				t.Parallel()
 				testkit.Virtual(t, func(t *testing.T) {
-					c := nodetest.StartWith(t, 0, golden.options())
+					c := nodetest.StartWith(t, 0, optionsAt(golden.Written))
 					c.Password = "golden-elastic"
 					n := c.Prepare("node0")
 					extract(t, filepath.Join(release, kind+".tar.gz"), n.Dir)
@@ -148,7 +159,7 @@ func TestAServiceKeepsAutomaticTLSUnderANewRootAfterAGoldenBackupIsRestored(t *t
 			t.Run(file, func(t *testing.T) {
 				t.Parallel()
 				testkit.Virtual(t, func(t *testing.T) {
-					c := nodetest.StartWith(t, 1, golden.options())
+					c := nodetest.StartWith(t, 1, optionsAt(golden.Written))
 					n := c.Nodes[0]
 					story.Must(t, n, http.MethodPost, "/_jeton/backup/_restore", passphrase+string(goldenFile(t, release, file)))
 					c.Password = "golden-elastic"
@@ -168,7 +179,7 @@ func TestAGoldenClusterFinishesTheRepairThatItsReleaseBegan(t *testing.T) {
 	testkit.Long(t)
 	forEachReleaseSinceLevel15(t, func(t *testing.T, release string, golden goldenLevel15) {
 		testkit.Virtual(t, func(t *testing.T) {
-			c := nodetest.Declare(t, 3, golden.options()) // the nodes find each other's new addresses in the seed hosts
+			c := nodetest.Declare(t, 3, optionsAt(golden.Written)) // the nodes find each other's new addresses in the seed hosts
 			c.Password = "golden-elastic"
 			healthy, repaired, waiting := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 			for i, kind := range []string{"member-healthy", "member-repaired", "member-waiting"} {

@@ -43,7 +43,7 @@ func level7Of(t *testing.T, release string) (golden goldenLevel7, has bool) {
 
 // goldenShape lists the forms in which these tests read JSON.
 type goldenShape interface {
-	goldenLevel7 | goldenLevel12 | goldenLevel15 | lastingFields
+	goldenLevel7 | goldenLevel12 | goldenLevel15 | goldenLevel17 | goldenPlan | lastingFields
 }
 
 func decoded[T goldenShape](t *testing.T, data []byte) (into T) {

@@ -34,8 +34,15 @@ func forEachRelease(t *testing.T, test func(t *testing.T, release string)) {
 // readGolden applies the snapshot and the log of a golden data directory to a new machine.
 func readGolden(t *testing.T, release, kind string) (*raftstore.Store, raftstore.Contents, *fsm.Machine) {
 	t.Helper()
-	dir, m := t.TempDir(), fsm.New()
+	dir := t.TempDir()
 	extract(t, filepath.Join(release, kind+".tar.gz"), dir)
+	return readStopped(t, dir)
+}
+
+// readStopped is readGolden for the directory of a stopped node.
+func readStopped(t *testing.T, dir string) (*raftstore.Store, raftstore.Contents, *fsm.Machine) {
+	t.Helper()
+	m := fsm.New()
 	store, err := raftstore.OpenStopped(filepath.Join(dir, "data", "raft"), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
