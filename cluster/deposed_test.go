@@ -32,3 +32,14 @@ func TestNothingIsReplicatedInATermThatTheNodeHasLeft(t *testing.T) {
 		}
 	})
 }
+
+func TestADeposedLeaderStopsSendingItsSnapshot(t *testing.T) {
+	follow(t, "to a follower in that term", func(sender *scripted) {
+		receiver := newScripted(sender.t, "self", "a", "b")
+		request, data := sender.snapshotOf(1, entriesOf(1, 2, 3))
+		sender.mustAccept(2, logPosition{}, 0)
+		err := deposedTransport{unpiped{receiver.others}, sender.Cluster}.InstallSnapshot("self", "self", request, new(raft.InstallSnapshotResponse), data)
+		wantError(sender.t, err, errDeposed.Error())
+		receiver.wantApplied()
+	})
+}

@@ -104,10 +104,9 @@ func (s *scripted) mustAccept(term uint64, previous logPosition, commit uint64, 
 	}
 }
 
-// acceptsSnapshot sends a snapshot of the entries, with the first voters.
-func (s *scripted) acceptsSnapshot(term uint64, entries []*raft.Log) bool {
+// snapshotOf returns a snapshot of the entries, with the first voters, and the request that sends it.
+func (s *scripted) snapshotOf(term uint64, entries []*raft.Log) (*raft.InstallSnapshotRequest, *bytes.Buffer) {
 	s.t.Helper()
-	defer synctest.Wait()
 	m, end := newMachine(), entries[len(entries)-1]
 	for _, entry := range entries {
 		if err := m.Apply(entry.Index, entry.Data); err != nil {
@@ -119,11 +118,19 @@ func (s *scripted) acceptsSnapshot(term uint64, entries []*raft.Log) bool {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	var response raft.InstallSnapshotResponse
-	err = s.others.InstallSnapshot("self", "self", &raft.InstallSnapshotRequest{
+	return &raft.InstallSnapshotRequest{
 		RPCHeader: headerOf("a"), SnapshotVersion: raft.SnapshotVersionMax, Term: term, LastLogIndex: end.Index, LastLogTerm: end.Term,
 		Configuration: raft.EncodeConfiguration(votersOf("self", "a", "b")), ConfigurationIndex: 1, Size: size,
-	}, &response, &data)
+	}, &data
+}
+
+// acceptsSnapshot sends a snapshot of the entries.
+func (s *scripted) acceptsSnapshot(term uint64, entries []*raft.Log) bool {
+	s.t.Helper()
+	defer synctest.Wait()
+	request, data := s.snapshotOf(term, entries)
+	var response raft.InstallSnapshotResponse
+	err := s.others.InstallSnapshot("self", "self", request, &response, data)
 	if data.Len() > 0 {
 		s.t.Error("the rest of the snapshot is still on the connection")
 	}

@@ -3,8 +3,10 @@ package node
 import (
 	"context"
 	"strings"
+	"weak"
 
 	"jeton/cluster/peer"
+	"jeton/fsm"
 )
 
 // Commit commits an entry that no API creates.
@@ -18,3 +20,6 @@ func StateText(n *Node) string {
 	_, _ = n.live().state.Snapshot().WriteTo(&text)
 	return text.String()
 }
+
+// WeakState points to the state of the node's current run, without keeping it in memory.
+func WeakState(n *Node) weak.Pointer[fsm.Machine] { return weak.Make(n.live().state) }
