@@ -18,10 +18,13 @@ const window = 4 << 20
 // conn is one end of a connection.
 type conn struct {
 	network *Network
+	host    *Host
+	link    *Link
 	at      netip.AddrPort
 	peer    *conn
 
 	received           bytes.Buffer
+	inFlight           int // how many bytes at the end of received have not arrived yet
 	readable, writable *sync.Cond
 	readBy, writeBy    time.Time
 
@@ -29,16 +32,20 @@ type conn struct {
 	finished bool // this end sends no more
 	closed   bool
 	reset    bool // closing discards what the peer has not read
+
+	crawling  bool // a timer will deliver more of the bytes in flight
+	forgotten bool // the host has rebooted
 }
 
 func (n *Network) connect(from, to netip.AddrPort) (near, far *conn) {
+	link := new(Link)
 	end := func(at netip.AddrPort) *conn {
-		c := &conn{network: n, at: at, readable: sync.NewCond(&n.mu), writable: sync.NewCond(&n.mu)}
+		c := &conn{network: n, link: link, at: at, readable: sync.NewCond(&n.mu), writable: sync.NewCond(&n.mu)}
 		n.conns[c] = true
 		return c
 	}
 	near, far = end(from), end(to)
-	near.peer, far.peer = far, near
+	near.peer, far.peer, link.ends = far, near, [2]*conn{near, far}
 	return near, far
 }
 
@@ -52,12 +59,12 @@ func (c *conn) Read(p []byte) (int, error) {
 			return 0, c.fail("read", net.ErrClosed)
 		case hasPassed(c.readBy):
 			return 0, c.fail("read", os.ErrDeadlineExceeded)
-		case c.peer.closed && c.peer.reset:
+		case c.link.broken || (c.peer.closed && c.peer.reset && !c.link.blocked()):
 			return 0, c.fail("read", os.NewSyscallError("read", errno.ECONNRESET))
-		case c.received.Len() > 0 || len(p) == 0:
+		case c.received.Len() > c.inFlight || len(p) == 0:
 			c.peer.writable.Broadcast()
-			return c.received.Read(p)
-		case c.peer.finished:
+			return c.received.Read(p[:min(len(p), c.received.Len()-c.inFlight)])
+		case c.peer.finished && c.inFlight == 0 && !c.link.blocked():
 			return 0, io.EOF
 		}
 	}
@@ -65,6 +72,9 @@ func (c *conn) Read(p []byte) (int, error) {
 
 // Write implements net.Conn.
 func (c *conn) Write(p []byte) (written int, err error) {
+	if before := c.network.watcher.Load(); before != nil {
+		(*before)(Write{Link: c.link, From: c.host.name, To: c.peer.host.name, ByDialer: c == c.link.ends[0], Data: p})
+	}
 	c.network.mu.Lock()
 	defer c.network.mu.Unlock()
 	for c.writing {
@@ -81,12 +91,19 @@ func (c *conn) Write(p []byte) (written int, err error) {
 			return written, c.fail("write", net.ErrClosed)
 		case hasPassed(c.writeBy):
 			return written, c.fail("write", os.ErrDeadlineExceeded)
-		case c.finished || c.peer.closed:
+		case c.link.broken:
+			return written, c.fail("write", os.NewSyscallError("write", errno.ECONNRESET))
+		case c.finished || (c.peer.closed && !c.link.blocked()):
 			return written, c.fail("write", os.NewSyscallError("write", errno.EPIPE))
 		}
 		part := p[written:min(len(p), written+window-c.peer.received.Len())]
 		c.peer.received.Write(part)
-		c.peer.readable.Broadcast()
+		c.peer.inFlight += len(part)
+		if c.peer.forgotten {
+			c.link.broken = true
+			c.wake()
+		}
+		c.peer.deliver()
 		if written += len(part); written == len(p) {
 			return written, nil
 		}

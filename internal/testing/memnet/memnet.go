@@ -1,8 +1,8 @@
 // Package memnet is TCP in memory. A goroutine that waits for it is idle for testing/synctest, so
 // virtual time can pass. Unlike net.Pipe, a connection has buffers and can be closed in one direction.
 //
-// Nothing is delayed: a goroutine that waits for a mutex is not idle, so the clock would stand
-// still for ever if the holder of that mutex waited for a delayed message.
+// Nothing is delayed, unless a test gives a [Link] or a [Host] a fault. A goroutine that waits for a mutex
+// is not idle, so the clock stands still for ever if the holder of that mutex waits for a delayed message.
 package memnet
 
 import (
@@ -12,6 +12,7 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"jeton/internal/system/errno"
@@ -22,6 +23,9 @@ type Network struct {
 	mu        sync.Mutex // for the network, its listeners and its connections
 	listeners map[netip.AddrPort]*listener
 	conns     map[*conn]bool
+	hosts     map[string]*Host
+	dialable  *sync.Cond // a dial that waits may be able to continue
+	watcher   atomic.Pointer[func(Write)]
 	lastPort  uint16
 	closed    bool
 }
@@ -33,7 +37,9 @@ var loopback = netip.MustParseAddr("127.0.0.1")
 
 // New returns a Network on which nobody listens. It must be created in the bubble that uses it.
 func New() *Network {
-	return &Network{listeners: map[netip.AddrPort]*listener{}, conns: map[*conn]bool{}, lastPort: lastPort}
+	n := &Network{listeners: map[netip.AddrPort]*listener{}, conns: map[*conn]bool{}, hosts: map[string]*Host{}, lastPort: lastPort}
+	n.dialable = sync.NewCond(&n.mu)
+	return n
 }
 
 // Close closes all listeners and connections, so that the goroutines that wait for them can end.
@@ -41,6 +47,7 @@ func (n *Network) Close() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.closed = true
+	n.dialable.Broadcast()
 	for _, l := range n.listeners {
 		l.close()
 	}
@@ -50,7 +57,9 @@ func (n *Network) Close() {
 }
 
 // Listen listens on host:port. With port 0, it chooses a free one.
-func (n *Network) Listen(address string) (net.Listener, error) {
+func (n *Network) Listen(address string) (net.Listener, error) { return n.listen(n.Host(""), address) }
+
+func (n *Network) listen(on *Host, address string) (net.Listener, error) {
 	at, err := resolve(address, netip.IPv6Unspecified())
 	if err != nil {
 		return nil, &net.OpError{Op: "listen", Net: "tcp", Err: err}
@@ -65,13 +74,17 @@ func (n *Network) Listen(address string) (net.Listener, error) {
 			return nil, opError("listen", at, os.NewSyscallError("bind", errno.EADDRINUSE))
 		}
 	}
-	l := &listener{network: n, at: at, changed: sync.NewCond(&n.mu)}
+	l := &listener{network: n, host: on, at: at, changed: sync.NewCond(&n.mu)}
 	n.listeners[at] = l
 	return l, nil
 }
 
-// DialContext connects at once, or is refused at once.
+// DialContext connects at once, or is refused at once. It waits only for a host that has a fault.
 func (n *Network) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	return n.dial(ctx, n.Host(""), network, address)
+}
+
+func (n *Network) dial(ctx context.Context, from *Host, network, address string) (net.Conn, error) {
 	to, err := resolve(address, loopback)
 	if err == nil {
 		err = ctx.Err()
@@ -84,11 +97,15 @@ func (n *Network) DialContext(ctx context.Context, network, address string) (net
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if err := n.waitForRoute(ctx, from, to); err != nil {
+		return nil, opError("dial", to, err)
+	}
 	l := n.listenerAt(to)
 	if l == nil || n.closed {
 		return nil, opError("dial", to, os.NewSyscallError("connect", errno.ECONNREFUSED))
 	}
 	near, far := n.connect(netip.AddrPortFrom(loopback, n.freePort()), to)
+	near.host, far.host = from, l.host
 	l.queue = append(l.queue, far)
 	l.changed.Broadcast()
 	return near, nil
@@ -152,6 +169,7 @@ func opError(op string, at netip.AddrPort, err error) error {
 
 type listener struct {
 	network  *Network
+	host     *Host
 	at       netip.AddrPort
 	changed  *sync.Cond
 	queue    []*conn
