@@ -149,18 +149,19 @@ func edit(dir string, change func(f *files) ([]replacement, error)) (warnings []
 			return warnings, err
 		}
 	}
-	var notDurable error
 	for i, r := range replacements {
 		more, err := localfile.WriteShared(filepath.Join(dir, r.file), r.text)
 		warnings = append(warnings, more...)
-		switch {
-		case errors.Is(err, localfile.ErrNotDurable): // stopping would leave half of the edit
-			notDurable = err
+		switch notDurable := errors.Is(err, localfile.ErrNotDurable); {
+		case notDurable && i == len(replacements)-1:
+			return warnings, err
+		case notDurable: // a power cut could keep only the later file, and give a new user a deleted user's roles
+			return warnings, localfile.Incomplete(dir, errors.New(err.Error())) // unwrapped, or it would only be a warning
 		case err != nil && i > 0:
 			return warnings, localfile.Incomplete(dir, fmt.Errorf("%s was written, but %s was not: %w", replacements[0].file, r.file, err))
 		case err != nil:
 			return warnings, err
 		}
 	}
-	return warnings, notDurable
+	return warnings, nil
 }
