@@ -116,6 +116,21 @@ func (n *Node) openAudit(id string) (auditLog, error) {
 	return files, nil
 }
 
+// startAudit opens the audit log. A run that waits for its disk does without, because /livez must answer, and new
+// files would be in the way of a volume's return.
+func (n *Node) startAudit(ctx context.Context, id string) (err error) {
+	s := n.supervisor
+	if s.rescue.lacksDisk() || (s.pausing() && n.id.lacks(identityFile)) {
+		return nil
+	}
+	if n.audit, err = n.openAudit(id); err == nil || !s.pausing() {
+		return err
+	}
+	_ = n.closeAudit(ctx) // the files that were opened
+	n.audit = nil
+	return nil
+}
+
 // Wants implements security.Auditor.
 func (l auditLog) Wants(k audit.Kind) bool {
 	return slices.ContainsFunc(l, func(f auditFile) bool { return f.Wants(k) })

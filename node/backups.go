@@ -274,7 +274,7 @@ func superfluous(files []ownFile, keep int, written string) []string {
 // which may be a day away. A member starts all the same, and tries again at each interval.
 func (n *Node) checkBackups() error {
 	s := n.opts.Settings
-	if s.BackupInterval == 0 || n.repair != nil { // a damaged node must not depend on its disk
+	if s.BackupInterval == 0 || n.repair != nil || n.supervisor.pausing() { // such a run must not depend on its disk
 		return nil
 	}
 	err := checkBackups(s)

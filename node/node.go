@@ -218,13 +218,8 @@ func (n *Node) start(ctx context.Context) error {
 	n.log.Info("other nodes and clients connect to this node at its published addresses",
 		"transport", n.adapter.self.TransportAddress, "http", published, "not_published", settings.OtherAddresses(s.TransportPublish(), s.HTTPPublish()))
 	n.reserve = &diskspace.Reserve{Node: s.NodeName, Dir: s.PathData, Machine: n.opts.Machine}
-	if !n.supervisor.rescue.lacksDisk() {
-		if n.audit, err = n.openAudit(id); err != nil && n.supervisor.pausing() {
-			_ = n.closeAudit(ctx) // the disk is failing, and /livez must answer all the same
-			n.audit = nil
-		} else if err != nil {
-			return errors.Join(err, peers.Close())
-		}
+	if err := n.startAudit(ctx, id); err != nil {
+		return errors.Join(err, peers.Close())
 	}
 	if err := n.openServices(); err != nil {
 		return errors.Join(err, peers.Close())

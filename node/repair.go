@@ -91,6 +91,11 @@ func (n *Node) readDirectory() (err error) {
 		n.id = s.restart.id
 		return nil
 	}
+	if s.restart != nil {
+		if err := s.restart.checkDirectory(); err != nil {
+			return err
+		}
+	}
 	if n.id, err = openIdentity(n.opts.Settings.PathData); err != nil {
 		return err
 	}

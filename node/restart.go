@@ -4,17 +4,18 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"net"
-	"syscall"
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/fsm"
 	"jeton/internal/integrity"
 )
 
-// restart is the plan of a node that has stored a leader's snapshot, but could not install it. Its files are
-// intact, and a start installs the snapshot, so the node needs no repair. Runs that pause alternate with runs that
-// try to start, until a start succeeds. A run that pauses answers /livez, and needs neither the disk nor a state.
+// restart is what a node remembers after it has stored a leader's snapshot, but could not install it. A start
+// installs the snapshot, so the node needs no repair. Runs that pause alternate with runs that try to start, until a
+// start succeeds. A run that pauses answers /livez. It has no state, and does not fail for lack of a disk.
 type restart struct {
 	id          *identity
 	certificate *tls.Certificate
@@ -32,13 +33,17 @@ func (n *Node) pauseStartup() startup {
 	return startup{"opens its files again in " + r.pause.String(), func(context.Context, net.Listener) error { return errPausing }}
 }
 
-// beginRestart ends a run that could not install a snapshot.
-func (s *supervisor) beginRestart(n *Node) {
-	n.log.Error(integrity.ErrNotInstalled.Error() + ", so this node starts again from its files; it has lost nothing; check the disk of path.data and the limit of open files")
+// beginRestart ends a run that could not install a snapshot. It returns an error if the node must exit instead.
+func (s *supervisor) beginRestart(n *Node) error {
+	n.log.Error(integrity.ErrNotInstalled.Error() + ", so this node starts again from its files; check the disk of path.data and the limit of open files")
 	n.replaced.Store(true)
 	n.closeCluster(restartingReason)
 	n.giveWay()
+	if n.id.Phase == phaseRemoved {
+		return n.id.errRemoved()
+	}
 	s.restart = &restart{id: n.id, certificate: n.certs.certificate(), trusted: n.certs.trusted.Load(), pause: recheckMin, pausing: true}
+	return nil
 }
 
 const restartingReason = "this node is starting again, because it could not install a snapshot; nothing was changed; use another node"
@@ -64,12 +69,18 @@ func (s *supervisor) continueRestart(ctx context.Context, n *Node, cause error) 
 	return err
 }
 
-// mayStartLater reports whether a start has failed for a reason that can pass.
+// checkDirectory fails unless path.data is still this node's. A start would take a volume that is away for a fresh
+// data directory, and could create a new cluster there.
+func (r *restart) checkDirectory() error {
+	if r.id.lacks(identityFile) {
+		return fmt.Errorf("%s is missing: mount the volume of path.data, or replace the node if that volume is lost", r.id.path(identityFile))
+	}
+	return r.id.checkOwnDirectory()
+}
+
+// mayStartLater reports whether a start has failed for a reason that can pass. Lost data never gets here.
 func (n *Node) mayStartLater(err error) bool {
 	_, isCopy := errors.AsType[*peer.Refusal](err)
-	stopped, cause := n.outcome()
-	_, fromSystem := errors.AsType[syscall.Errno](cause)
-	refusedState := stopped && !fromSystem // such as a snapshot of a newer feature level
-	removed := n.id != nil && n.id.Phase == phaseRemoved
-	return !isCopy && !refusedState && !removed && !integrity.IsDamage(err) && !errors.Is(err, errSuperseded)
+	_, cause := n.outcome()
+	return !isCopy && !errors.Is(err, errSuperseded) && !errors.Is(cause, fsm.ErrUnreadable) // as with a newer feature level
 }

@@ -117,8 +117,7 @@ func (s *supervisor) watch(ctx context.Context) {
 			if damaged {
 				err = n.abandon(found)
 			} else {
-				s.beginRestart(n)
-				err = nil
+				err = s.beginRestart(n)
 			}
 			if err = cmp.Or(err, ctx.Err()); err == nil {
 				n, err = s.start(ctx)

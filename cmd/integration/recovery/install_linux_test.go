@@ -147,6 +147,36 @@ func TestANodeThatWaitsToStartAgainCanBeStopped(t *testing.T) {
 	})
 }
 
+func TestANodeThatStartsAgainWaitsForItsVolume(t *testing.T) {
+	for volume, takeAway := range map[string]func(*site, *nodetest.Node) (back func()){
+		"raft":      (*site).unmount,
+		"path.data": func(s *site, n *nodetest.Node) func() { return s.moveAway(story.DataDir(n)) },
+	} {
+		t.Run(volume, func(t *testing.T) {
+			withFaults(t, func(t *testing.T, faults *disktest.Faults) {
+				s := newSite(t, 3, withSnapshots)
+				ids, n := s.ids(), s.Follower()
+				s.leaveBehind(n)
+				s.revoke()
+				faults.Fail(afterRename(n, always))
+				n.Restart()
+				s.awaitCount(keepsTrying, 2)
+				faults.Heal()
+				back := takeAway(s, n)
+				time.Sleep(time.Minute)
+				story.WantStatus(t, http.StatusServiceUnavailable, n.Do(http.MethodGet, "/readyz", ""), "/readyz")
+
+				back()
+				s.WaitReady()
+				s.wantRightAnswers()
+				if s.ids() != ids {
+					t.Error("a node was replaced")
+				}
+			})
+		})
+	}
+}
+
 func TestDamageThatTheRestartFindsIsRepaired(t *testing.T) {
 	withFaults(t, func(t *testing.T, faults *disktest.Faults) {
 		s := newSite(t, 3, withSnapshots)
