@@ -270,7 +270,6 @@ func (c *Cluster) Close() error {
 
 func (c *Cluster) close() error {
 	c.fsm.Hurry() // Raft waits for its snapshot
-	c.store.StopRetrying()
 	err := c.raft.Shutdown().Error()
 	c.wire.close()
 	c.background.Wait()

@@ -83,6 +83,7 @@ func (c *Cluster) openRaft(transport raftstore.Transport, conf *raft.Config) err
 	if err != nil {
 		return fmt.Errorf("open Raft: %w", err)
 	}
+	c.store.RetryUntil(c.ctx)
 	c.background.Go(func() { c.deliver(voting) })
 	c.background.Go(c.commits.run)
 	return nil

@@ -54,16 +54,18 @@ func (r *receiver) receive(rpc raft.RPC, m *raft.InstallSnapshotRequest) {
 	r.c.background.Go(func() {
 		in.begin(response == nil)
 		// Even an unwanted snapshot is read to its end, or the transport would take the rest for the next request.
-		if _, err := io.CopyN(in, rpc.Reader, m.Size); err != nil || response != nil {
-			in.cancel()
-			rpc.Respond(response, err)
-			return
+		_, err := io.CopyN(in, rpc.Reader, m.Size)
+		if err == nil && response == nil {
+			select {
+			case r.complete <- in:
+				return
+			case <-r.c.ctx.Done():
+				err = r.c.ctx.Err()
+			}
 		}
-		select {
-		case r.complete <- in:
-		case <-r.c.ctx.Done():
-			in.cancel()
-		}
+		sink, _ := in.takeSink()
+		cancelSink(sink)
+		rpc.Respond(response, err)
 	})
 }
 
@@ -72,13 +74,15 @@ func (in *incomingSnapshot) begin(wanted bool) {
 	r, m := in.r, in.request
 	r.sinkLock.Lock()
 	defer r.sinkLock.Unlock()
-	if in.err = errSuperseded; r.latest.Load() != in {
+	if r.latest.Load() != in {
+		in.err = errSuperseded
 		return
 	}
 	if r.filling != nil {
 		r.filling.discard(errSuperseded)
 	}
-	if r.filling = in; wanted {
+	r.filling = in
+	if wanted {
 		in.sink, in.err = r.store.Create(m.SnapshotVersion, m.LastLogIndex, m.LastLogTerm, raft.DecodeConfiguration(m.Configuration), m.ConfigurationIndex, r.transport)
 		r.logFailure(in.err)
 	}
@@ -104,17 +108,18 @@ func (r *receiver) logFailure(err error) {
 	}
 }
 
-// discard frees the sink's space. The caller holds sinkLock.
+// discard cancels the sink, if there is one. The caller holds sinkLock.
 func (in *incomingSnapshot) discard(why error) {
 	if in.sink != nil {
-		_ = in.sink.Cancel() // the next start deletes what remains
+		cancelSink(in.sink)
 		in.sink, in.err = nil, why
 	}
 }
 
-func (in *incomingSnapshot) cancel() {
-	if sink, _ := in.takeSink(); sink != nil {
-		_ = sink.Cancel() // as in discard
+// cancelSink frees the space of a sink, which may be nil. If that fails, the next start deletes the sink's files.
+func cancelSink(sink raft.SnapshotSink) {
+	if sink != nil {
+		_ = sink.Cancel()
 	}
 }
 
@@ -143,7 +148,7 @@ func (r *receiver) install(in *incomingSnapshot) {
 	}
 	// The term and the log may have changed during the transfer.
 	if response := c.responseWithoutInstalling(in.request); response != nil {
-		_ = sink.Cancel() // as in discard
+		cancelSink(sink)
 		in.rpc.Respond(response, nil)
 		return
 	}
@@ -151,7 +156,7 @@ func (r *receiver) install(in *incomingSnapshot) {
 	r.forRaft.Store(filled)
 	defer func() {
 		if r.forRaft.Swap(nil) != nil { // Raft has just entered a later term
-			_ = sink.Cancel()
+			cancelSink(sink)
 		}
 	}()
 	if c.cfg.Installing != nil {
@@ -172,7 +177,8 @@ type receivedSnapshots struct {
 	r *receiver
 }
 
-// Create implements raft.SnapshotStore. This node's own snapshots end at earlier entries.
+// Create implements raft.SnapshotStore. The index identifies the received snapshot, because this node's own
+// snapshots end at earlier entries.
 func (s receivedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
 	if filled := s.r.forRaft.Load(); filled != nil && filled.index == index && s.r.forRaft.CompareAndSwap(filled, nil) {
 		return filled, nil
@@ -199,14 +205,16 @@ func (s *filledSink) Close() error {
 // If the installation has failed halfway, the store vouches for entries that Raft's state lacks, and Raft would apply
 // what a deposed leader has left in their place. So Raft stops here, and the next start installs the snapshot.
 func (s *filledSink) Read([]byte) (int, error) {
-	switch damage := s.c.store.Broken(); {
-	case !s.closed || s.c.raft.AppliedIndex() >= s.index:
-	case s.c.ctx.Err() != nil:
-		runtime.Goexit()
-	case damage != nil:
-		s.c.halt(damage)
-	default:
-		s.c.halt(integrity.ErrNotInstalled)
+	if !s.closed || s.c.raft.AppliedIndex() >= s.index {
+		return 0, io.EOF
 	}
-	return 0, io.EOF
+	if s.c.ctx.Err() != nil {
+		runtime.Goexit()
+	}
+	cause := integrity.ErrNotInstalled
+	if damage := s.c.store.Broken(); damage != nil {
+		cause = damage
+	}
+	s.c.halt(cause)
+	return 0, cause
 }

@@ -156,7 +156,8 @@ type acceptedConn struct {
 	inRequest bool // reads and writes take turns, because a response follows the whole request
 }
 
-// Read implements net.Conn. After a mere deadline, Raft would take the rest of the request for the next request.
+// Read implements net.Conn. It closes the connection after requestSilence. A deadline would leave the connection
+// open, and Raft would take the rest of the request for the next request.
 func (c *acceptedConn) Read(p []byte) (int, error) {
 	if c.inRequest {
 		defer time.AfterFunc(requestSilence, func() { _ = c.Close() }).Stop()

@@ -1,9 +1,12 @@
 package raftstore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
+
+	bbolterrors "go.etcd.io/bbolt/errors"
 
 	"jeton/cluster/raftstore/internal/boltfile"
 	"jeton/internal/integrity"
@@ -13,12 +16,16 @@ import (
 // a failed commit can stay in the file. Raft would then append after entries that it does not know of, and a
 // restart would vote by those entries. So a write fails only if the file is unchanged, and is otherwise finished.
 
-// commitRetry is the pause between two attempts to finish a commit.
-const commitRetry = 100 * time.Millisecond
+const (
+	// commitRetry is the pause between two attempts to finish a commit.
+	commitRetry = 100 * time.Millisecond
+	// commitTimeout limits those attempts during a start or a recovery, which nothing else would interrupt.
+	commitTimeout = 10 * time.Second
+)
 
 var (
 	errOverwritten = errors.New("another program has overwritten it")
-	errUnfinished  = errors.New("the log was closed while a write was waiting for the disk")
+	errUnfinished  = errors.New("the disk has not confirmed a write to the log")
 )
 
 // write runs one transaction. After an error, the transaction had no effect, or the file takes no further write.
@@ -69,11 +76,11 @@ func (l *checkedLog) finishCommit(failure error) error {
 	case err != nil:
 		return err
 	case meta.Transaction == l.transaction:
-		return failure
+		return l.checkMapping(failure)
 	case meta.Transaction != l.transaction+1:
 		return l.fail(errOverwritten)
 	}
-	l.logger.Error("a sync of the log has failed, so its last page is written again", "error", failure)
+	l.logger.Error("a sync of the log has failed, so its meta page is written again", "error", failure)
 	return l.insist(func() error {
 		if err := meta.Rewrite(l.file); err != nil {
 			return err
@@ -82,9 +89,18 @@ func (l *checkedLog) finishCommit(failure error) error {
 	})
 }
 
-// insist repeats a step until it succeeds. It gives up if the file is damaged or moved, or the store is closing.
+// checkMapping returns the failure of a transaction, unless bbolt has failed to map the growing file. bbolt has then
+// given up its previous mapping too, so the node must open the file again, as after any fault that passes.
+func (l *checkedLog) checkMapping(failure error) error {
+	if _, err := l.bolt.LastIndex(); errors.Is(err, bbolterrors.ErrInvalidMapping) {
+		return l.fail(fmt.Errorf("it cannot be mapped into memory: %w", failure))
+	}
+	return failure
+}
+
+// insist repeats a step until it succeeds. It gives up if the file is damaged or moved, or as RetryUntil says.
 func (l *checkedLog) insist(step func() error) error {
-	for {
+	for began := time.Now(); ; {
 		err := l.use(l.checkName)
 		if err == nil {
 			err = step()
@@ -92,20 +108,24 @@ func (l *checkedLog) insist(step func() error) error {
 		if err == nil || integrity.IsDamage(err) {
 			return err
 		}
-		l.logger.Error("cannot finish a write to the log, and keeps trying", "error", err)
+		l.logger.Error("cannot finish a write to the log; retrying", "error", err)
 		select {
 		case <-time.After(commitRetry):
+			l.unfinished = !l.running.Load() && time.Since(began) > commitTimeout
 		case <-l.closing.Done():
 			l.unfinished = true
+		}
+		if l.unfinished {
 			return fmt.Errorf("%w: %w", errUnfinished, err)
 		}
 	}
 }
 
-// StopRetrying ends the wait of a write that the disk has taken only in part, now or later. The store takes no write
-// after such a write. Close does this too, but Raft's shutdown comes first, and would wait for the write.
-func (s *Store) StopRetrying() {
+// RetryUntil lets a write that has taken effect wait for the disk until ctx ends or the store is closed. Without it,
+// such a write gives up after ten seconds. The store takes no write after one that has given up.
+func (s *Store) RetryUntil(ctx context.Context) {
 	if s.file != nil {
-		s.file.stopRetrying()
+		s.file.running.Store(true)
+		context.AfterFunc(ctx, s.file.stopRetrying)
 	}
 }

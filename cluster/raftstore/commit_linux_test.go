@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+	"golang.org/x/sys/unix"
 
 	"jeton/internal/integrity"
 	"jeton/internal/testing/disktest"
@@ -23,6 +25,17 @@ type waitingWrite struct {
 	dir    string
 	faults *disktest.Faults
 	result chan error
+	cancel context.CancelFunc // ends the retries
+}
+
+func failFromSecondSync(faults *disktest.Faults) {
+	var commitSyncs atomic.Int32
+	faults.Fail(func(call disktest.Call) bool {
+		if call.Op == disktest.Fdatasync {
+			commitSyncs.Add(1)
+		}
+		return commitSyncs.Load() >= 2 && (call.Op == disktest.Fdatasync || call.Op == disktest.Fsync)
+	})
 }
 
 func withWaitingWrite(t *testing.T, story func(*testing.T, waitingWrite)) {
@@ -35,13 +48,10 @@ func withWaitingWrite(t *testing.T, story func(*testing.T, waitingWrite)) {
 				t.Fatal(err)
 			}
 			defer w.Close()
-			var commitSyncs atomic.Int32
-			faults.Fail(func(call disktest.Call) bool {
-				if call.Op == disktest.Fdatasync {
-					commitSyncs.Add(1)
-				}
-				return commitSyncs.Load() >= 2 && (call.Op == disktest.Fdatasync || call.Op == disktest.Fsync)
-			})
+			ctx, cancel := context.WithCancel(t.Context())
+			w.cancel = cancel
+			w.RetryUntil(ctx)
+			failFromSecondSync(faults)
 			go func() { w.result <- w.Log.StoreLog(&raft.Log{Index: 1, Term: 1}) }()
 			if time.Sleep(time.Minute); len(w.result) > 0 {
 				t.Fatalf("the write has ended with %v", <-w.result)
@@ -71,7 +81,7 @@ func TestACloseEndsAWaitingWrite(t *testing.T) {
 
 func TestNoWriteFollowsAWriteThatWasGivenUp(t *testing.T) {
 	withWaitingWrite(t, func(t *testing.T, w waitingWrite) {
-		w.StopRetrying()
+		w.cancel()
 		<-w.result
 		w.faults.Heal()
 		if err := w.Stable.SetUint64([]byte(termKey), 2); !errors.Is(err, errUnfinished) {
@@ -89,4 +99,42 @@ func TestAWaitingWriteReportsThatItsFileWasMoved(t *testing.T) {
 			t.Errorf("the write has ended with %v", err)
 		}
 	})
+}
+
+func TestAWriteDuringAStartDoesNotWaitForever(t *testing.T) {
+	t.Parallel()
+	disktest.WithFaults(t, func(t *testing.T, faults *disktest.Faults) {
+		synctest.Test(t, func(t *testing.T) {
+			s, err := Open(t.TempDir(), hclog.NewNullLogger())
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer s.Close()
+			failFromSecondSync(faults)
+			if err := s.SetOwner("self"); !errors.Is(err, errUnfinished) {
+				t.Errorf("the write has ended with %v", err)
+			}
+		})
+	})
+}
+
+func TestALogThatCannotBeMappedAgainIsGivenUpButIntact(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s, err := Open(dir, hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	disktest.NewThread(t, func(call disktest.Call) unix.Errno {
+		if filepath.Base(call.Path) == logFile {
+			return unix.ENOMEM
+		}
+		return 0
+	}, disktest.Mmap).Do(func() { err = s.Log.StoreLog(&raft.Log{Index: 1, Term: 1, Data: make([]byte, 1<<20)}) })
+	if err == nil || s.Broken() == nil {
+		t.Fatalf("the write has ended with %v, and the store's damage is %v", err, s.Broken())
+	}
+	if err := errors.Join(s.Close(), Recheck(dir, "self", integrity.Promises{})); err != nil {
+		t.Errorf("the node cannot resume: %v", err)
+	}
 }

@@ -33,6 +33,7 @@ type checkedLog struct {
 	// closing ends the retries of a commit. It needs no lock, because a commit holds mu while it waits.
 	closing      context.Context
 	stopRetrying context.CancelFunc
+	running      atomic.Bool // see RetryUntil
 	// noticed is damage that a read of an entry or a snapshot has met, until Verify finds the store intact.
 	noticed atomic.Pointer[integrity.Damage]
 
@@ -51,7 +52,7 @@ type checkedLog struct {
 	mu          longlock.Mutex
 	checksums   bool       // whether writes add them
 	end         *endRecord // nil until checksums are required
-	transaction uint64     // the last one that bbolt has committed; 0 if that is not known
+	transaction uint64     // the last one that bbolt has committed; 0 before the first write
 	unfinished  bool       // a commit was given up, so only the next start knows what the file has
 }
 

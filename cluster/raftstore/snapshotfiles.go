@@ -246,9 +246,20 @@ func (s *checkedSnapshots) Create(version raft.SnapshotVersion, index, term uint
 	}
 	sink, err := writer.Create(version, index, term, conf, confIndex, trans)
 	if err != nil {
+		s.removePartial(index, term)
 		return nil, err
 	}
 	return checkedSink{sink, s, position{index, term}}, nil
+}
+
+// removePartial removes the directory that a failed Create leaves, or a disk that keeps failing would collect them.
+func (s *checkedSnapshots) removePartial(index, term uint64) {
+	s.changing.Lock() // an earlier transfer of that snapshot must not be completed without its files
+	defer s.changing.Unlock()
+	names, _ := fs.Glob(os.DirFS(s.dir), fmt.Sprintf("%d-%d-*.tmp", term, index)) // the pattern is valid
+	for _, name := range names {
+		_ = os.RemoveAll(filepath.Join(s.dir, name)) // the next start tries again
+	}
 }
 
 type checkedSink struct {

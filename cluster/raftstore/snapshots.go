@@ -3,7 +3,6 @@ package raftstore
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -27,11 +26,6 @@ type syncedSnapshots struct {
 func (s syncedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
 	sink, err := s.FileSnapshotStore.Create(version, index, term, conf, confIndex, trans)
 	if err != nil {
-		// FileSnapshotStore leaves the directory behind, so a disk that keeps failing would collect them.
-		names, _ := fs.Glob(os.DirFS(s.dir), fmt.Sprintf("%d-%d-*.tmp", term, index)) // the pattern is valid
-		for _, name := range names {
-			_ = os.RemoveAll(filepath.Join(s.dir, name)) // the next start tries again
-		}
 		return nil, err
 	}
 	return &syncedSink{SnapshotSink: sink, dir: filepath.Join(s.dir, sink.ID()+".tmp")}, nil
@@ -102,7 +96,7 @@ func (e *snapshotEnd) raise(index uint64) {
 	}
 }
 
-// List implements raft.SnapshotStore. It fails if the newest snapshot cannot be read, so that nobody takes an older
+// List implements raft.SnapshotStore. It fails if the newest snapshot cannot be read, so that no start takes an older
 // snapshot for the newest.
 func (s snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 	end := s.end.index.Load() // first, because a snapshot may be completed meanwhile

@@ -85,7 +85,6 @@ func interceptProcess(t *testing.T) *Faults {
 	first, err := unix.Dup(0)
 	must(t, err)
 	must(t, unix.Close(first))
-	const firstArgument = 16 // in struct seccomp_data; the lower half on a little-endian machine
 	spareRuntime := []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, K: firstArgument},
 		{Code: unix.BPF_JMP | unix.BPF_JGE, K: uint32(first), Jt: 1},

@@ -27,11 +27,12 @@ const (
 	Rename    Op = unix.SYS_RENAMEAT
 	Mkdir     Op = unix.SYS_MKDIRAT
 	Remove    Op = unix.SYS_UNLINKAT
+	Mmap      Op = unix.SYS_MMAP // of a file
 )
 
 var opNames = map[Op]string{
 	Fsync: "fsync", Fdatasync: "fdatasync", Write: "write", Pwrite: "pwrite", Read: "read", Pread: "pread",
-	Truncate: "truncate", List: "list", Open: "open", Rename: "rename", Mkdir: "mkdir", Remove: "remove",
+	Truncate: "truncate", List: "list", Open: "open", Rename: "rename", Mkdir: "mkdir", Remove: "remove", Mmap: "mmap",
 }
 
 // String returns the operation's name.
@@ -53,11 +54,23 @@ func InterceptThread(t testing.TB, ops ...Op) Listener {
 	return intercept(t, nil, 0, ops)
 }
 
+// firstArgument is an offset in struct seccomp_data. On a little-endian machine, the lower half comes first.
+const firstArgument = 16
+
 // intercept installs a filter that begins with the given instructions.
 func intercept(t testing.TB, filter []unix.SockFilter, flags uintptr, ops []Op) Listener {
 	t.Helper()
 	filter = append(filter, unix.SockFilter{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}) // the number of the system call
 	for _, op := range ops {
+		if op == Mmap { // the runtime maps memory while it holds its locks, so nobody could answer such a call
+			filter = append(filter,
+				unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ, K: uint32(op), Jf: 4},
+				unix.SockFilter{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, K: firstArgument + 3*8}, // the flags
+				unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JSET, K: unix.MAP_ANONYMOUS, Jt: 1},
+				unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_USER_NOTIF},
+				unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW})
+			continue
+		}
 		filter = append(filter,
 			unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ, K: uint32(op), Jf: 1},
 			unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_USER_NOTIF})
@@ -132,6 +145,9 @@ func (n notification) path() string {
 	pathOf := func(fd uint64) string {
 		path, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", n.thread, int32(fd)))
 		return path
+	}
+	if n.op == Mmap {
+		return pathOf(n.args[4])
 	}
 	if n.op != Open && n.op != Rename && n.op != Mkdir && n.op != Remove {
 		return pathOf(n.args[0])
