@@ -56,6 +56,8 @@ type Cluster struct {
 	newRaft func(*raft.Config, raft.FSM, raft.LogStore, raft.StableStore, raft.SnapshotStore, raft.Transport) (*raft.Raft, error)
 	// pieceSize is maxPiece. The simulation lowers it, because its entries are tiny.
 	pieceSize int
+	// leastBudget is minLogBudget. The simulation lowers it for the same reason.
+	leastBudget uint64
 
 	// The tasks of the leader.
 	admission  *admission
@@ -114,7 +116,7 @@ func Open(cfg Config) (*Cluster, error) {
 
 func newCluster(cfg Config) *Cluster {
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &Cluster{cfg: cfg, timing: cfg.Timing.withDefaults(), log: cfg.Logger, ctx: ctx, cancel: cancel, toRaft: make(chan raft.RPC), newRaft: raft.NewRaft, pieceSize: maxPiece}
+	c := &Cluster{cfg: cfg, timing: cfg.Timing.withDefaults(), log: cfg.Logger, ctx: ctx, cancel: cancel, toRaft: make(chan raft.RPC), newRaft: raft.NewRaft, pieceSize: maxPiece, leastBudget: minLogBudget}
 	var fatal sync.Once
 	c.cfg.Fatal = func(err error) { fatal.Do(func() { cfg.Fatal(err) }) }
 	permitClock := c.cfg.Clock

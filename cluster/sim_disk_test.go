@@ -2,8 +2,10 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
+	"slices"
 	"sync"
 
 	"github.com/hashicorp/raft"
@@ -15,8 +17,8 @@ import (
 type simDisk struct {
 	*raft.InmemStore
 
-	mu       sync.Mutex
-	snapshot *simSnapshot // the latest complete one
+	mu        sync.Mutex
+	snapshots []*simSnapshot // the two newest complete snapshots, the newest first
 }
 
 type simSnapshot struct {
@@ -51,7 +53,7 @@ func (d *simDisk) afterCrash() *simDisk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	left := newSimDisk()
-	left.snapshot = d.snapshot
+	left.snapshots = slices.Clone(d.snapshots)
 	first, _ := d.FirstIndex()
 	last, _ := d.LastIndex()
 	for i := first; i <= last && i > 0; i++ {
@@ -83,22 +85,23 @@ func (d *simDisk) Create(version raft.SnapshotVersion, index, term uint64, confi
 func (d *simDisk) List() ([]*raft.SnapshotMeta, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.snapshot == nil {
-		return nil, nil
+	var held []*raft.SnapshotMeta
+	for _, s := range d.snapshots {
+		held = append(held, new(s.meta))
 	}
-	meta := d.snapshot.meta
-	return []*raft.SnapshotMeta{&meta}, nil
+	return held, nil
 }
 
 // Open implements raft.SnapshotStore.
 func (d *simDisk) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.snapshot == nil || d.snapshot.meta.ID != id {
-		return nil, nil, errors.New("no such snapshot")
+	for _, s := range d.snapshots {
+		if s.meta.ID == id {
+			return new(s.meta), io.NopCloser(bytes.NewReader(s.data)), nil
+		}
 	}
-	meta := d.snapshot.meta
-	return &meta, io.NopCloser(bytes.NewReader(d.snapshot.data)), nil
+	return nil, nil, errors.New("no such snapshot")
 }
 
 // simSink is a snapshot that is being written. The store has it once it is complete.
@@ -119,8 +122,8 @@ func (s *simSink) Close() error {
 	s.disk.mu.Lock()
 	defer s.disk.mu.Unlock()
 	s.meta.Size = int64(s.Len())
-	if latest := s.disk.snapshot; latest == nil || latest.meta.Index <= s.meta.Index {
-		s.disk.snapshot = &simSnapshot{s.meta, s.Bytes()}
-	}
+	held := append([]*simSnapshot{{s.meta, s.Bytes()}}, s.disk.snapshots...)
+	slices.SortStableFunc(held, func(a, b *simSnapshot) int { return cmp.Compare(b.meta.Index, a.meta.Index) })
+	s.disk.snapshots = held[:min(2, len(held))]
 	return nil
 }

@@ -86,7 +86,7 @@ func (n *simNode) start() {
 		Logger:   slog.New(slog.DiscardHandler),
 		Timing: Timing{
 			Heartbeat: n.heartbeat, Commit: 20 * time.Millisecond, Attempt: 400 * time.Millisecond, Tick: 30 * time.Millisecond,
-			Survey: 100 * time.Millisecond, Stabilization: 150 * time.Millisecond, Grain: 10 * time.Millisecond, SnapshotThreshold: 12, TrailingLogs: n.world.profile.trailingLogs(), SnapshotInterval: 150 * time.Millisecond,
+			Survey: 100 * time.Millisecond, Stabilization: 150 * time.Millisecond, Grain: 10 * time.Millisecond, SnapshotInterval: 150 * time.Millisecond,
 			Unreachable: 200 * time.Millisecond,
 		},
 		Removed: l.removed,
@@ -98,6 +98,10 @@ func (n *simNode) start() {
 	})
 	l.cluster, c.newRaft = c, l.newRaft
 	c.pieceSize = 1 << n.world.net.chance(12) // from one entry in each piece to a whole message
+	if !n.world.profile.healthy {
+		// The log is so short that a follower often needs a snapshot, which ends its lease.
+		c.leastBudget, c.timing.SnapshotThreshold = 256<<n.world.net.chance(3), 12
+	}
 	wire := l.wire
 	c.wire, c.book = wire, &peer.AddressBook{}
 	var err error

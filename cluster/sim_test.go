@@ -146,14 +146,6 @@ func profileNamed(name string, seed uint64) profile {
 	return profiles[seed%uint64(len(profiles))]
 }
 
-// trailingLogs is so small that a follower often needs a snapshot, which ends its lease.
-func (p profile) trailingLogs() uint64 {
-	if p.healthy {
-		return 10_000
-	}
-	return 3
-}
-
 // heartbeat differs between nodes.
 func (p profile) heartbeat(i int, rng *rand.Rand) time.Duration {
 	if p.beat != 0 {

@@ -47,7 +47,7 @@ func (c *Cluster) backlog() (entries, due uint64) {
 // to the other limits, because a snapshot can come from the leader at any time.
 func (c *Cluster) logBudget() uint64 {
 	newest, _ := c.heldSnapshots()
-	budget := max(minLogBudget, uint64(newest.Size))
+	budget := max(c.leastBudget, uint64(newest.Size))
 	c.cfg.Disk.SetSnapshot(uint64(newest.Size))
 	c.fsm.SetOverdueAbove(2 * budget)
 	if c.lowDisk() {
