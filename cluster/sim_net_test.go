@@ -25,6 +25,7 @@ type simNet struct {
 	delay   map[[2]string]time.Duration       // added to what is sent in a direction
 	refuses map[[2]string]bool                // for the first node, the process of the second seems to have ended
 	holds   func(to string, command any) bool // which of Raft's messages do not arrive; nil: none
+	midway  func(from, to string) error       // runs when half of a snapshot has arrived; an error ends the transfer
 	changed broadcast
 }
 

@@ -14,8 +14,10 @@ import (
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
 	"jeton/internal/freshness"
+	"jeton/internal/integrity"
 	"jeton/internal/lending"
 	"jeton/internal/outage"
+	"jeton/internal/system/longlock"
 )
 
 // simNode is one node of a simulation. Its disk survives crashes.
@@ -30,7 +32,7 @@ type simNode struct {
 	offset    time.Duration
 	hasLent   atomic.Bool // the file on its disk; see lending.Node
 
-	turning sync.Mutex // held while it starts or crashes
+	turning longlock.Mutex // held while it starts or crashes
 	mu      sync.Mutex
 	life    *simLife      // nil while it is down
 	slow    time.Duration // Apply takes up to this
@@ -48,6 +50,16 @@ type simLife struct {
 	lender  *lending.Lender[*simState]
 	keeper  *outage.Keeper // nil unless the profile has outages
 	doing   sync.WaitGroup // requests at the node
+
+	disk        *simDisk
+	diskFailed  atomic.Bool // an operation of the disk has failed
+	staleSuffix atomic.Bool // see noteSnapshot
+	violated    atomic.Bool // see violates
+
+	// Only checkRaft uses these.
+	checkedTerm uint64
+	decodedAt   logPosition
+	decoded     []raft.Server
 }
 
 // alive returns the node's present life, or nil.
@@ -72,10 +84,31 @@ var errNoCertificates = errors.New("a simulated cluster signs nothing")
 func (n *simNode) start() {
 	n.turning.Lock()
 	defer n.turning.Unlock()
-	if n.alive() != nil {
-		return
+	if n.alive() == nil {
+		n.open()
 	}
-	l := &simLife{node: n, wire: n.world.net.newWire(n.id)}
+}
+
+// open begins a new life, and retries while the disk fails. The caller holds n.turning.
+func (n *simNode) open() {
+	for {
+		l := &simLife{node: n, disk: n.disk, wire: n.world.net.newWire(n.id)}
+		err := l.open()
+		if err == nil {
+			return
+		}
+		l.cluster.cancel()
+		l.wire.close()
+		if !l.diskFailed.Load() {
+			n.world.fail("open %s: %v", n.id, err)
+			return
+		}
+	}
+}
+
+// open opens the cluster from the disk. If that works, l becomes the node's present life.
+func (l *simLife) open() error {
+	n := l.node
 	l.machine = newSimMachine(n.world.lease, l.delayApply, l.applied)
 	l.lender = l.newLender()
 	l.keeper = l.newKeeper()
@@ -86,11 +119,11 @@ func (n *simNode) start() {
 		Logger:   slog.New(slog.DiscardHandler),
 		Timing: Timing{
 			Heartbeat: n.heartbeat, Commit: 20 * time.Millisecond, Attempt: 400 * time.Millisecond, Tick: 30 * time.Millisecond,
-			Survey: 100 * time.Millisecond, Stabilization: 150 * time.Millisecond, Grain: 10 * time.Millisecond, SnapshotInterval: 150 * time.Millisecond,
+			Survey: 100 * time.Millisecond, Stabilization: 150 * time.Millisecond, Grain: 10 * time.Millisecond, SnapshotInterval: 30 * time.Millisecond,
 			Unreachable: 200 * time.Millisecond,
 		},
 		Removed: l.removed,
-		Fatal:   func(err error) { n.world.fail("node %s stopped: %v", n.id, err) },
+		Fatal:   l.fatal,
 		Guards:  l.lender,
 		Topics:  map[string]Handler{simUninformed: l.uninformed},
 		Clock:   n.clock,
@@ -99,15 +132,17 @@ func (n *simNode) start() {
 	l.cluster, c.newRaft = c, l.newRaft
 	c.pieceSize = 1 << n.world.net.chance(12) // from one entry in each piece to a whole message
 	if !n.world.profile.healthy {
-		// The log is so short that a follower often needs a snapshot, which ends its lease.
-		c.leastBudget, c.timing.SnapshotThreshold = 256<<n.world.net.chance(3), 12
+		// The log is so short that a follower often needs a snapshot, which ends its lease. At some nodes the bytes
+		// make a snapshot due, and at others the number of entries.
+		c.leastBudget = 256
+		c.timing.SnapshotThreshold = []uint64{2, 2, 12}[n.world.net.chance(3)]
 	}
 	wire := l.wire
 	c.wire, c.book = wire, &peer.AddressBook{}
 	var err error
-	if c.store, err = raftstore.New(failingLog{n.disk, l}, n.disk, n.disk); err != nil {
-		n.world.fail("open the disk of %s: %v", n.id, err)
-		return
+	disk := failingDisk{l.disk, l}
+	if c.store, err = raftstore.New(disk, disk, disk); err != nil {
+		return err
 	}
 	c.busy.addresses.Store(true)
 	c.busy.members.Store(true) // nobody has a key
@@ -118,8 +153,7 @@ func (n *simNode) start() {
 	}
 	conf.BatchApplyCh = false // Raft never answers what is in that buffer when it stops
 	if err := c.run(conf); err != nil {
-		n.world.fail("open %s: %v", n.id, err)
-		return
+		return err
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -127,28 +161,26 @@ func (n *simNode) start() {
 	if l.keeper != nil {
 		n.world.closing.Go(func() { l.keeper.Run(c.ctx) })
 	}
+	return nil
 }
 
-// failingLog sometimes fails a write. If it is a leader's, its followers may have the entries
-// already. It reports the other writes to the world. No write fails once the faults have ended,
-// because each failure keeps its node from leading for appendRetry, and recoverAll waits for only one.
-type failingLog struct {
-	raft.LogStore
-	life *simLife
-}
-
-var errDiskFull = errors.New("the disk is full")
-
-func (f failingLog) StoreLogs(entries []*raft.Log) error {
-	w := f.life.node.world
-	if len(w.profile.faults) > 0 && !w.profile.healthy && !w.isOver() && w.net.chance(200) == 0 {
-		return errDiskFull
+// fatal is Config.Fatal. A node restarts if a failure of its disk has left a snapshot stored but not installed.
+// Any other cause fails the run.
+func (l *simLife) fatal(err error) {
+	n := l.node
+	if !errors.Is(err, integrity.ErrNotInstalled) || !l.diskFailed.Load() {
+		n.world.fail("node %s stopped: %v", n.id, err)
+		return
 	}
-	var previous raft.Log
-	if f.life.cluster.store.Log.GetLog(entries[0].Index-1, &previous) == nil && !f.life.wire.dead() {
-		w.stored(f.life.node.id, &previous, entries)
-	}
-	return f.LogStore.StoreLogs(entries)
+	n.world.closing.Go(func() {
+		time.Sleep(n.world.net.chance(2 * n.heartbeat)) // the node answers until it has closed the cluster
+		n.turning.Lock()
+		defer n.turning.Unlock()
+		if n.alive() == l {
+			n.kill()
+			n.open()
+		}
+	})
 }
 
 // applied records what the node applies. After a crash, parts of the node may still run until
@@ -222,6 +254,11 @@ func (l *simLife) delayApply() {
 func (n *simNode) crash() {
 	n.turning.Lock()
 	defer n.turning.Unlock()
+	n.kill()
+}
+
+// kill ends the node's present life, if it has one. The caller holds n.turning.
+func (n *simNode) kill() {
 	n.mu.Lock()
 	l := n.life
 	n.life = nil

@@ -15,17 +15,26 @@ import (
 // hashicorp/raft, but it can before and after each call that the library makes into this package.
 
 // newRaft is Cluster.newRaft.
-func (l *simLife) newRaft(conf *raft.Config, fsm raft.FSM, log raft.LogStore, stable raft.StableStore, snapshots raft.SnapshotStore, transport raft.Transport) (*raft.Raft, error) {
+func (l *simLife) newRaft(conf *raft.Config, fsm raft.FSM, log raft.LogStore, stable raft.StableStore, snapshots raft.SnapshotStore, transport raft.Transport) (_ *raft.Raft, err error) {
+	defer func() {
+		if problem := recover(); problem != nil {
+			l.violates("panics at its start: %v", problem)
+			err = fmt.Errorf("panic: %v", problem)
+		}
+	}()
 	p := pauser(l.pauseRaft)
 	return raft.NewRaft(conf, pausedFSM{fsm, p}, pausedLog{log, p}, pausedStable{stable, p},
 		pausedSnapshots{snapshots, p}, pausedTransport{transport.(raftstore.Transport), p})
 }
 
-// pauseRaft sometimes delays one of Raft's goroutines.
+// pauseRaft checks the invariants between two steps, and sometimes delays one of Raft's goroutines.
 func (l *simLife) pauseRaft(point string) {
 	w := l.node.world
 	if l.node.alive() != l {
 		return // a start must not wait
+	}
+	if l.betweenSteps(point) {
+		l.checkRaft()
 	}
 	switch script := w.script.Load(); {
 	case script != nil:

@@ -97,6 +97,10 @@ type profile struct {
 	beat time.Duration
 	// holds: a node is delayed at one in so many Pause points.
 	holds time.Duration
+	// mishaps: one in so many deletions, operations on snapshots and transfers fails; 0: one in forty.
+	mishaps time.Duration
+	// soundDisks: no operation of a disk fails.
+	soundDisks bool
 	// pauses: Raft's goroutines pause often, and not only now and then.
 	pauses bool
 	// guards: callers also send requests to guards.
@@ -125,6 +129,8 @@ var profiles = []profile{
 	{name: "members", faults: [][]fault{{removeCutOff, replaceNode, demoteForAWhile}, {cutOneWay, slowLinks}}},
 	{name: "crashes", faults: [][]fault{{crashAll, crashNode}, {crashVoters}}},
 	{name: "pauses", faults: [][]fault{{interruptLeader}}, lease: 100 * time.Millisecond, beat: 100 * time.Millisecond, pauses: true},
+	{name: "halfway", faults: [][]fault{{interruptLeader, comeBack}, {crashNode, replaceNode, demoteForAWhile}}, lease: 100 * time.Millisecond, beat: 100 * time.Millisecond, mishaps: 8},
+	{name: "majorities", faults: [][]fault{{loseSender, loseSender, loseVoter}}, lease: 100 * time.Millisecond, beat: 100 * time.Millisecond, soundDisks: true},
 }
 
 // apart are chosen only by name. In profiles they would change what each known seed does.

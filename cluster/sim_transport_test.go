@@ -2,8 +2,10 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -54,7 +56,29 @@ func (t simTransport) InstallSnapshot(_ raft.ServerID, to raft.ServerAddress, ar
 	if err != nil {
 		return err
 	}
-	return carryRPC(t, to, args, bytes.NewReader(image), resp)
+	gap := &simGap{from: t.simWire, to: t.net.wire(string(to))}
+	defer gap.abandoned.Store(true)
+	half := len(image) / 2
+	return carryRPC(t, to, args, io.MultiReader(bytes.NewReader(image[:half]), gap, bytes.NewReader(image[half:])), resp)
+}
+
+// simGap is an empty reader between the two halves of a snapshot. The second half travels separately, so the
+// receiver waits for it during a partition, even after the sender has given up.
+type simGap struct {
+	from, to  *simWire
+	abandoned atomic.Bool // the sender has closed the connection
+	err       error       // of the first Read
+}
+
+// Read implements io.Reader.
+func (g *simGap) Read([]byte) (int, error) {
+	if g.err == nil {
+		g.err = cmp.Or(g.from.net.midway(g.from.id, g.to.id), io.EOF)
+		if !g.from.net.travel(g.from, g.to, g.to.closed) || g.abandoned.Load() {
+			g.err = io.ErrUnexpectedEOF
+		}
+	}
+	return 0, g.err
 }
 
 // simPatience is how long Raft waits for an answer: longer than most partitions.

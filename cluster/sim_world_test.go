@@ -32,6 +32,8 @@ type simWorld struct {
 	over    chan struct{}  // closed at the end of the faults and requests
 	// script replaces the random pauses of Raft's goroutines, unless it is nil.
 	script atomic.Pointer[func(l *simLife, point string)]
+	// onTransfer is called when half of a snapshot has arrived, unless it is nil.
+	onTransfer atomic.Pointer[func(from, to string)]
 
 	guards     []atomic.Pointer[simGuard] // empty unless the profile has guards
 	guardLease time.Duration
@@ -67,6 +69,8 @@ func newSimWorld(seed uint64, p profile) *simWorld {
 	}
 	w.profile.holds = cmp.Or(w.profile.holds, 20)
 	w.profile.hashes = cmp.Or(w.profile.hashes, 12)
+	w.profile.mishaps = cmp.Or(w.profile.mishaps, 40)
+	w.net.midway = w.midway
 	if p.lease != 0 {
 		w.lease = p.lease
 	}
@@ -205,22 +209,29 @@ func (w *simWorld) recoverAll() {
 			n.start()
 		}
 	}
-	deadline := time.Now().Add(20 * time.Second)
+	if !w.commitsWithin(20*time.Second, w.nodes) {
+		w.fail("the cluster accepts no write although all faults have ended")
+	}
+}
+
+// commitsWithin reports whether any of the nodes gets an entry committed in time.
+func (w *simWorld) commitsWithin(limit time.Duration, nodes []*simNode) bool {
+	deadline := time.Now().Add(limit)
 	for i := 0; time.Now().Before(deadline); i++ {
-		at, ok := w.nodes[i%len(w.nodes)].enter()
+		at, ok := nodes[i%len(nodes)].enter()
 		if !ok {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(at.simLife.cluster.ctx, 500*time.Millisecond)
-		err := at.simLife.cluster.Commit(ctx, peer.AnyTerm, simCommand{ID: w.unique("at the end"), Op: simDelete, Name: "nothing"}.entry())
+		err := at.simLife.cluster.Commit(ctx, peer.AnyTerm, simCommand{ID: w.unique("progress"), Op: simDelete, Name: "nothing"}.entry())
 		cancel()
 		at.leave()
 		if err == nil {
-			return
+			return true
 		}
 		time.Sleep(time.Millisecond)
 	}
-	w.fail("the cluster accepts no write although all faults have ended")
+	return false
 }
 
 // retired reports whether any machine knows that the id was retired.
@@ -231,6 +242,11 @@ func (w *simWorld) retired(id string) bool {
 		}
 	}
 	return false
+}
+
+// disturbed reports whether disks and transfers may fail now.
+func (w *simWorld) disturbed() bool {
+	return len(w.profile.faults) > 0 && !w.profile.healthy && !w.isOver()
 }
 
 func (w *simWorld) isOver() bool {
