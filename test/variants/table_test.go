@@ -234,10 +234,37 @@ var variants = []variant{
 	{"a follower commits entries that the message has not verified", "pauses", []change{
 		{"cluster/follower.go", "min(m.LeaderCommitIndex, endOf(m).Index)", "m.LeaderCommitIndex"},
 	}},
+	{"Raft continues after a snapshot was stored but not installed", "halfway", []change{
+		{"cluster/receive.go", "s.c.halt(integrity.ErrNotInstalled)", "_ = integrity.ErrNotInstalled"},
+	}},
+	{"Raft's main goroutine reads a snapshot from the network", "majorities", []change{
+		{"cluster/raft.go", "c.receiver.receive(*rpc, request)",
+			`if c.responseWithoutInstalling(request) == nil {
+				return false
+			}
+			c.receiver.receive(*rpc, request)`},
+	}},
+	{"a start falls back to an older snapshot", "halfway", []change{
+		{"cluster/newest.go", "held[:min(1, len(held))]", "held"},
+	}},
 
 	// Disks and answers.
 	{"the log is not synced before it is acknowledged", "crashes", []change{
 		{"cluster/sim_disk_test.go", "last, _ := d.LastIndex()\n", "last, _ := d.LastIndex()\n last -= min(last, 4)\n"},
+	}},
+	{"an append fails after it has taken effect", "halfway", []change{
+		{"cluster/sim_diskfaults_test.go", "return d.simDisk.StoreLogs(entries)",
+			`if err := d.simDisk.StoreLogs(entries); err != nil || !d.fails(rareFailure) {
+				return err
+			}
+			return errDiskFull`},
+	}},
+	{"a truncation fails after it has taken effect", "halfway", []change{
+		{"cluster/sim_diskfaults_test.go", "return d.simDisk.DeleteRange(first, last)",
+			`if err := d.simDisk.DeleteRange(first, last); err != nil || !d.failsOften() {
+				return err
+			}
+			return errDiskFull`},
 	}},
 	{"an entry that was sent early counts before the follower has answered", "deposed", []change{
 		{"cluster/early.go", "<-a.done\n\t\t*resp, err = a.response, a.err", "resp.Success = true"},
