@@ -100,6 +100,7 @@ func (w *simWorld) callGuard(slot *atomic.Pointer[simGuard], rng *rand.Rand) {
 	for !w.isOver() {
 		sleepUntil(w.over, time.Duration(rng.Int64N(int64(12*time.Millisecond))))
 		g, stream := slot.Load(), rng.IntN(8) == 0
+		stream = g.graceIsKnown() && stream
 		if known := g.callers.known(); len(known) > 0 && rng.IntN(2) == 0 {
 			g.send(known[rng.IntN(len(known))], stream)
 			continue
@@ -114,6 +115,13 @@ func (w *simWorld) callGuard(slot *atomic.Pointer[simGuard], rng *rand.Rand) {
 			}
 		}
 	}
+}
+
+// graceIsKnown reports whether the guard closes an unconfirmed request as early as withLateRequests expects. Until
+// its first session, a guard assumes the default grace, which is longer than simGrace. Only callGuard calls it.
+func (g *simGuard) graceIsKnown() bool {
+	g.hadLease = g.hadLease || g.world.profile.outage == 0 || g.status().Lease
+	return g.hadLease
 }
 
 // askGuards presents a name's credentials to the guards that may have cached them.

@@ -40,6 +40,7 @@ type simGuard struct {
 	service string
 	// stopping is set before Close, which aborts valid requests too.
 	stopping atomic.Bool
+	hadLease bool // only graceIsKnown uses it
 	callers  simCallers
 }
 
