@@ -62,6 +62,15 @@ func afterRename(n *nodetest.Node, strikes func(disktest.Call) bool) func(diskte
 	}
 }
 
+// failInstallation makes a node miss the revocation, and starts the node with a fault after its snapshot's rename.
+func (s *site) failInstallation(n *nodetest.Node, faults *disktest.Faults, strikes func(disktest.Call) bool) {
+	s.t.Helper()
+	s.leaveBehind(n)
+	s.revoke()
+	faults.Fail(afterRename(n, strikes))
+	n.Restart()
+}
+
 func once() func(disktest.Call) bool {
 	var struck atomic.Bool
 	return func(call disktest.Call) bool {
@@ -110,10 +119,7 @@ func TestANodeThatCannotStartAfterAFailedInstallationKeepsTrying(t *testing.T) {
 	withFaults(t, func(t *testing.T, faults *disktest.Faults) {
 		s := newSite(t, 3, withSnapshots)
 		ids, n := s.ids(), s.Follower()
-		s.leaveBehind(n)
-		s.revoke()
-		faults.Fail(afterRename(n, always))
-		n.Restart()
+		s.failInstallation(n, faults, always)
 		s.awaitLog(startsAgain)
 
 		for range 120 {
@@ -134,10 +140,7 @@ func TestANodeThatWaitsToStartAgainCanBeStopped(t *testing.T) {
 	withFaults(t, func(t *testing.T, faults *disktest.Faults) {
 		s := newSite(t, 3, withSnapshots)
 		ids, n := s.ids(), s.Follower()
-		s.leaveBehind(n)
-		s.revoke()
-		faults.Fail(afterRename(n, always))
-		n.Restart()
+		s.failInstallation(n, faults, always)
 		s.awaitCount(keepsTrying, 2)
 		n.Stop()
 
@@ -156,10 +159,7 @@ func TestANodeThatStartsAgainWaitsForItsVolume(t *testing.T) {
 			withFaults(t, func(t *testing.T, faults *disktest.Faults) {
 				s := newSite(t, 3, withSnapshots)
 				ids, n := s.ids(), s.Follower()
-				s.leaveBehind(n)
-				s.revoke()
-				faults.Fail(afterRename(n, always))
-				n.Restart()
+				s.failInstallation(n, faults, always)
 				s.awaitCount(keepsTrying, 2)
 				faults.Heal()
 				back := takeAway(s, n)
@@ -182,10 +182,7 @@ func TestDamageThatTheRestartFindsIsRepaired(t *testing.T) {
 		s := newSite(t, 3, withSnapshots)
 		n := s.Follower()
 		id := n.ID()
-		s.leaveBehind(n)
-		s.revoke()
-		faults.Fail(afterRename(n, func(call disktest.Call) bool { return call.Op == disktest.Fsync }))
-		n.Restart()
+		s.failInstallation(n, faults, func(call disktest.Call) bool { return call.Op == disktest.Fsync })
 		s.awaitLog(keepsTrying)
 		s.emptyLog(n)
 
