@@ -82,7 +82,7 @@ func TestACloseEndsAWaitingWrite(t *testing.T) {
 func TestNoWriteFollowsAWriteThatWasGivenUp(t *testing.T) {
 	withWaitingWrite(t, func(t *testing.T, w waitingWrite) {
 		w.cancel()
-		<-w.result
+		testkit.WantError(t, <-w.result, errUnfinished.Error())
 		w.faults.Heal()
 		if err := w.Stable.SetUint64([]byte(termKey), 2); !errors.Is(err, errUnfinished) {
 			t.Errorf("the next write ends with %v", err)
