@@ -141,7 +141,7 @@ func TestAMemberRunsWithoutBackupsAndReportsIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	var logged bytes.Buffer
-	n := &Node{opts: Options{Settings: s}, log: slog.New(slog.NewTextHandler(&logged, nil)), id: &identity{}}
+	n := &Node{supervisor: new(supervisor), opts: Options{Settings: s}, log: slog.New(slog.NewTextHandler(&logged, nil)), id: &identity{}}
 	n.backups = &backups{n: n}
 	if err := n.checkBackups(); err == nil {
 		t.Error("a node that is not a member yet starts")

@@ -3,4 +3,4 @@ package node
 import "context"
 
 // BackUp makes a scheduled backup now.
-func (n *Node) BackUp(ctx context.Context) { n.backups.one(ctx) }
+func (n *Node) BackUp(ctx context.Context) { n.live().backups.one(ctx) }

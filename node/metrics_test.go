@@ -335,7 +335,7 @@ func realNode(t *testing.T) *Node {
 			t.Error(err)
 		}
 	})
-	return n
+	return n.live()
 }
 
 // suffixes are the suffixes of a metric's samples.
