@@ -66,7 +66,11 @@ func WithFaults(t *testing.T, test func(t *testing.T, faults *Faults)) {
 		test(t, interceptProcess(t))
 		return
 	}
-	out, err := secondProcess(t, faultsVariable).CombinedOutput()
+	cmd := secondProcess(t, faultsVariable)
+	// Without this limit, glibc counts the processors when the runtime starts its ninth thread. The scheduler would
+	// wait for that read, and the listener for the scheduler.
+	cmd.Env = append(cmd.Env, "MALLOC_ARENA_MAX=1")
+	out, err := cmd.CombinedOutput()
 	if err == nil && bytes.Contains(out, []byte("--- SKIP")) {
 		t.Skipf("%s", out)
 	}
