@@ -235,7 +235,7 @@ var variants = []variant{
 		{"cluster/follower.go", "min(m.LeaderCommitIndex, endOf(m).Index)", "m.LeaderCommitIndex"},
 	}},
 	{"Raft continues after a snapshot was stored but not installed", "halfway", []change{
-		{"cluster/receive.go", "s.c.halt(integrity.ErrNotInstalled)", "_ = integrity.ErrNotInstalled"},
+		{"cluster/receive.go", "!s.closed ||", "true ||"},
 	}},
 	{"Raft's main goroutine reads a snapshot from the network", "majorities", []change{
 		{"cluster/raft.go", "c.receiver.receive(*rpc, request)",
