@@ -64,20 +64,25 @@ func TestTheGoldenFilesKeepEveryFieldOfLevels8To12(t *testing.T) {
 				wantGoldenLines(t, lines, golden.Unsaved)
 			})
 		}
-		for _, file := range []string{"plain.backup", "sealed.backup"} {
-			t.Run(file, func(t *testing.T) {
-				var lines []string
-				for _, record := range readGoldenBackup(t, release, file) {
-					line, err := json.Marshal(record)
-					if err != nil {
-						t.Fatal(err)
-					}
-					lines = append(lines, string(line))
-				}
-				wantGoldenLines(t, lines, golden.Records)
-			})
-		}
+		wantGoldenBackups(t, release, golden.Records)
 	})
+}
+
+// wantGoldenBackups checks that a release's plain and sealed backups both have the records.
+func wantGoldenBackups(t *testing.T, release string, records map[string]json.RawMessage) {
+	for _, file := range []string{"plain.backup", "sealed.backup"} {
+		t.Run(file, func(t *testing.T) {
+			var lines []string
+			for _, record := range readGoldenBackup(t, release, file) {
+				line, err := json.Marshal(record)
+				if err != nil {
+					t.Fatal(err)
+				}
+				lines = append(lines, string(line))
+			}
+			wantGoldenLines(t, lines, records)
+		})
+	}
 }
 
 func TestEnrollmentsPeopleAndMarkersWorkInTheGoldenDataDirectories(t *testing.T) {

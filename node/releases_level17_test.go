@@ -170,19 +170,7 @@ func TestTheGoldenFilesKeepEveryFieldOfLevels16And17(t *testing.T) {
 				golden.wantStored(t, m)
 			})
 		}
-		for _, file := range []string{"plain.backup", "sealed.backup"} {
-			t.Run(file, func(t *testing.T) {
-				var lines []string
-				for _, record := range readGoldenBackup(t, release, file) {
-					line, err := json.Marshal(record)
-					if err != nil {
-						t.Fatal(err)
-					}
-					lines = append(lines, string(line))
-				}
-				wantGoldenLines(t, lines, golden.Records)
-			})
-		}
+		wantGoldenBackups(t, release, golden.Records)
 	})
 }
 

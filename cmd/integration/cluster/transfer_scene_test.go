@@ -77,7 +77,7 @@ func (s *transferScene) stopReceiver() {
 
 // prepareJoin makes a new node the receiver.
 func (s *transferScene) prepareJoin() {
-	s.joinToken, s.receiver = s.JoinToken(), s.PrepareDeclared("newcomer")
+	s.joinToken, s.receiver = s.JoinToken(), s.PrepareDeclared("joining")
 }
 
 // addSnapshot stores roles, and waits until each running node has a snapshot with them.

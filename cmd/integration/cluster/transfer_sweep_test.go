@@ -28,7 +28,7 @@ const (
 type transferFault struct {
 	name string
 	// strike holds the transfer up. It is called before a write, and must not wait. The test calls then at the
-	// same instant, and end when the fault is over. Both may be nil.
+	// same instant, and end after the fault. Both may be nil.
 	strike, then, end func(*transferScene)
 	// lost returns the node that is not healthy during the fault, apart from the receiver. It may be nil.
 	lost func(*transferScene) *nodetest.Node

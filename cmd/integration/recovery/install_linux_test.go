@@ -151,7 +151,7 @@ func TestANodeThatWaitsToStartAgainCanBeStopped(t *testing.T) {
 }
 
 func TestANodeThatStartsAgainWaitsForItsVolume(t *testing.T) {
-	for volume, takeAway := range map[string]func(*site, *nodetest.Node) (back func()){
+	for volume, remove := range map[string]func(*site, *nodetest.Node) (back func()){
 		"raft":      (*site).unmount,
 		"path.data": func(s *site, n *nodetest.Node) func() { return s.moveAway(story.DataDir(n)) },
 	} {
@@ -162,7 +162,7 @@ func TestANodeThatStartsAgainWaitsForItsVolume(t *testing.T) {
 				s.failInstallation(n, faults, always)
 				s.awaitCount(keepsTrying, 2)
 				faults.Heal()
-				back := takeAway(s, n)
+				back := remove(s, n)
 				time.Sleep(time.Minute)
 				story.WantStatus(t, http.StatusServiceUnavailable, n.Do(http.MethodGet, "/readyz", ""), "/readyz")
 
