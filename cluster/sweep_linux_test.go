@@ -173,6 +173,9 @@ func (c *sweepCase) strike(n *diskNode, step sweepStep) (succeeded bool) {
 	}
 	c.faults.Heal()
 	time.Sleep(time.Second / 2)
+	if c.struck != nil && c.struck.Op == disktest.Mmap && n.running && n.store.Broken() != nil {
+		n.resume() // no other failed call may count as damage
+	}
 	c.restarted = n.supervise()
 	n.wantFilesToAgree()
 	return succeeded

@@ -121,6 +121,13 @@ func (n *diskNode) supervise() (restarted bool) {
 	return fatal != nil
 }
 
+// resume does what a node does after its store has reported damage that passes.
+func (n *diskNode) resume() {
+	n.stop()
+	n.must(raftstore.Recheck(n.dir, "self", n.Promises()))
+	n.must(n.start())
+}
+
 // leadsAnd waits until the node leads, and reports whether an operation of Raft then succeeds.
 func (n *diskNode) leadsAnd(operation func() raft.Future) bool {
 	ctx := within(n.t, 30*time.Second)

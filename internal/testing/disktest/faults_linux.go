@@ -17,8 +17,10 @@ import (
 var errnoOf = map[Op]unix.Errno{
 	Fsync: unix.EIO, Fdatasync: unix.EIO, Remove: unix.EIO,
 	Write: unix.ENOSPC, Pwrite: unix.ENOSPC, Truncate: unix.ENOSPC, Rename: unix.ENOSPC, Mkdir: unix.ENOSPC,
-	Read: unix.ENOMEM, Pread: unix.ENOMEM, List: unix.ENOMEM,
-	Open: unix.EMFILE,
+	Link: unix.ENOSPC, Chmod: unix.ENOSPC,
+	Read: unix.ENOMEM, Pread: unix.ENOMEM, List: unix.ENOMEM, Mmap: unix.ENOMEM,
+	Stat: unix.ENOMEM, Fstat: unix.ENOMEM, Statx: unix.ENOMEM,
+	Open: unix.EMFILE, Lock: unix.ENOLCK,
 }
 
 // Faults fails file operations of the test's own process.
@@ -90,6 +92,8 @@ func interceptProcess(t *testing.T) *Faults {
 	must(t, err)
 	must(t, unix.Close(first))
 	spareRuntime := []unix.SockFilter{
+		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS},             // the number of the system call
+		{Code: unix.BPF_JMP | unix.BPF_JEQ, K: uint32(Mmap), Jt: 3}, // its first argument is no descriptor
 		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, K: firstArgument},
 		{Code: unix.BPF_JMP | unix.BPF_JGE, K: uint32(first), Jt: 1},
 		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW},

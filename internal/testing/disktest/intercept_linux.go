@@ -3,6 +3,7 @@ package disktest
 import (
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 	"testing"
 	"unsafe"
@@ -27,12 +28,19 @@ const (
 	Rename    Op = unix.SYS_RENAMEAT
 	Mkdir     Op = unix.SYS_MKDIRAT
 	Remove    Op = unix.SYS_UNLINKAT
+	Link      Op = unix.SYS_LINKAT
+	Chmod     Op = unix.SYS_FCHMODAT
+	Stat      Op = unix.SYS_NEWFSTATAT
+	Fstat     Op = unix.SYS_FSTAT
+	Statx     Op = unix.SYS_STATX // of a descriptor
+	Lock      Op = unix.SYS_FLOCK
 	Mmap      Op = unix.SYS_MMAP // of a file
 )
 
 var opNames = map[Op]string{
 	Fsync: "fsync", Fdatasync: "fdatasync", Write: "write", Pwrite: "pwrite", Read: "read", Pread: "pread",
-	Truncate: "truncate", List: "list", Open: "open", Rename: "rename", Mkdir: "mkdir", Remove: "remove", Mmap: "mmap",
+	Truncate: "truncate", List: "list", Open: "open", Rename: "rename", Mkdir: "mkdir", Remove: "remove", Link: "link",
+	Chmod: "chmod", Stat: "stat", Fstat: "fstat", Statx: "statx", Lock: "lock", Mmap: "mmap",
 }
 
 // String returns the operation's name.
@@ -149,7 +157,7 @@ func (n notification) path() string {
 	if n.op == Mmap {
 		return pathOf(n.args[4])
 	}
-	if n.op != Open && n.op != Rename && n.op != Mkdir && n.op != Remove {
+	if !slices.Contains([]Op{Open, Rename, Mkdir, Remove, Link, Chmod, Stat}, n.op) { // only these take a name
 		return pathOf(n.args[0])
 	}
 	buffer := make([]byte, unix.PathMax)
