@@ -95,7 +95,7 @@ func (s *State) unexamined() State {
 
 	rest.index, rest.users, rest.privileges, rest.members, rest.joinTokens = 0, nil, nil, nil, nil
 	rest.byOwner, rest.replacementPairs, rest.usedJWTs, rest.calls, rest.callBatches, rest.stage = nil, nil, nil, nil, nil, nil
-	rest.tallies, rest.budget, rest.people = nil, budgetSetting{}, nil
+	rest.tallies, rest.unbudgeted, rest.budget, rest.people = nil, 0, budgetSetting{}, nil
 	rest.enrollments, rest.oauthSince, rest.restoredServices = nil, 0, nil
 	// Guards need their cached callers most while the nodes are being replaced or repaired.
 	rest.ca, rest.rotation, rest.removed, rest.replicas, rest.repairs = nil, nil, nil, nil, nil

@@ -87,6 +87,11 @@ func wantIndexed(t rapid.TB, s *State) {
 	if rebuilt.recount(); !slices.Equal(all(s.tallies), all(rebuilt.tallies)) {
 		t.Errorf("the tallies are %v, and the records add up to %v", all(s.tallies), all(rebuilt.tallies))
 	}
+	rebuilt.users, rebuilt.roles, rebuilt.privileges = treeOf(all(s.users)), treeOf(all(s.roles)), treeOf(all(s.privileges))
+	rebuilt.people, rebuilt.issuers, rebuilt.replacementPairs = treeOf(all(s.people)), treeOf(all(s.issuers)), treeOf(all(s.replacementPairs))
+	if s.Size() != rebuilt.Size() {
+		t.Errorf("the size is %d, and the records add up to %d", s.Size(), rebuilt.Size())
+	}
 }
 
 // ids of tokens, in the order in which they come.

@@ -71,7 +71,7 @@ func TestEveryFieldOfAStateIsInItsSnapshot(t *testing.T) {
 	fields := slices.Sorted(maps.Keys(clear))
 	for field := range reflect.TypeFor[State]().Fields() {
 		// The first three are local to the node, and the others are derived from records.
-		if !slices.Contains([]string{"epoch", "lastRevocation", "draft", "byOwner", "imported", "trustsVersion", "tallies"}, field.Name) && !slices.Contains(fields, field.Name) {
+		if !slices.Contains([]string{"epoch", "lastRevocation", "draft", "byOwner", "imported", "trustsVersion", "tallies", "unbudgeted"}, field.Name) && !slices.Contains(fields, field.Name) {
 			t.Errorf("this test does not know %s", field.Name)
 		}
 	}

@@ -52,8 +52,9 @@ type State struct {
 
 	enrollments *tree[*EnrollmentString] // each belongs to one of tokens
 
-	tallies *tree[tally]
-	budget  budgetSetting
+	tallies    *tree[tally]
+	unbudgeted int64 // the sum of the charges that belong to no team
+	budget     budgetSetting
 
 	settings *Settings // nil before the first change
 	level    int       // 0 before it was first raised

@@ -230,12 +230,6 @@ func removeRange[T keyed](t *tree[T], prefix string) *tree[T] {
 	return nil
 }
 
-// amountOf returns what a record adds to the sums of its tree. Only tallies add anything.
-func amountOf[T keyed](record T) int64 {
-	t, _ := any(record).(tally)
-	return t.bytes
-}
-
 func leaf[T keyed](records []T) *tree[T] {
 	t := &tree[T]{size: len(records), records: records}
 	for _, record := range records {

@@ -69,6 +69,7 @@ func (c charge) counts() bool {
 
 func (s *State) charge(c charge) {
 	if !c.counts() {
+		s.unbudgeted += int64(c.bytes)
 		return
 	}
 	key := tallyKey(c.kind, c.owner)
@@ -114,9 +115,12 @@ func removeCharged[T charged](s *State, t *tree[T], record T) *tree[T] {
 // recount computes the tallies of a state whose records were replaced as a whole.
 func (s *State) recount() {
 	totals := map[charge]int64{} // the keys have no bytes
+	s.unbudgeted = 0
 	add := func(c charge) {
 		if c.counts() {
 			totals[charge{kind: c.kind, owner: c.owner}] += int64(c.bytes)
+		} else {
+			s.unbudgeted += int64(c.bytes)
 		}
 	}
 	for t := range s.AllServiceTokens() {
@@ -226,12 +230,17 @@ func (u *UsedJWT) charge() charge {
 }
 
 // Bytes returns what a service account's token adds to UsageOfLogins, and 0 for any other token.
-func (t *OAuthToken) Bytes() int64 { return int64(t.charge().bytes) }
+func (t *OAuthToken) Bytes() int64 {
+	if c := t.charge(); c.owner != "" {
+		return int64(c.bytes)
+	}
+	return 0
+}
 
 func (t *OAuthToken) charge() charge {
-	if t.Owner.Realm != "_service_account" {
-		return charge{}
-	}
 	size := oauthTokenOverhead + 3*len(t.Owner.Username) + len(t.Service) + len(t.Owner.Details) + listBytes(t.Roles, stringOverhead) + listBytes(t.Audiences, stringOverhead)
+	if t.Owner.Realm != "_service_account" {
+		return charge{bytes: size} // a user belongs to no team, even if their name has a slash
+	}
 	return charge{UsageOfLogins, t.Owner.Username, size}
 }
