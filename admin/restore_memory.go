@@ -10,6 +10,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/fanout"
+	"jeton/internal/memory"
 	"jeton/security"
 )
 
@@ -23,8 +24,6 @@ const (
 	// askEvery is how much a restore adds to a member's memory between two requests for
 	// its room, in bytes. A smaller backup is restored without asking.
 	askEvery = 8 << 20
-	// entriesInFlight is how many log entries Raft sends at once to a member that lags.
-	entriesInFlight = 128
 	// perRecord and perName are the bytes that a record and an item of its list take in
 	// memory, beyond their text.
 	perRecord, perName = 96, 24
@@ -94,10 +93,9 @@ func (f footprint) plus(g footprint) footprint {
 }
 
 // memory estimates what the records take on a member if they are staged in entries of that
-// size. The allocator rounds sizes up by an eighth.
+// size.
 func (f footprint) memory(entrySize int64) int64 {
-	text := f.bytes + min(f.bytes, entriesInFlight*entrySize)
-	return text/8*9 - f.tokens*savedPerToken + f.records*perRecord + f.names*perName
+	return memory.Staged(f.bytes, entrySize) - f.tokens*savedPerToken + f.records*perRecord + f.names*perName
 }
 
 // budget is what a restore knows about the members' memory.

@@ -8,12 +8,12 @@ import (
 	"sync"
 	"time"
 
-	"jeton/admin/internal/memory"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/comparison"
 	"jeton/internal/diskspace"
 	"jeton/internal/fanout"
+	"jeton/internal/memory"
 	"jeton/security"
 	"jeton/security/token"
 )

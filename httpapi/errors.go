@@ -15,6 +15,7 @@ import (
 	"jeton/internal/diskspace"
 	"jeton/internal/errcode"
 	"jeton/internal/fleet"
+	"jeton/internal/memory"
 	"jeton/security"
 	"jeton/security/account"
 	"jeton/security/query"
@@ -35,6 +36,7 @@ var errorTable = []errorRow{
 	forSentinel(security.ErrNoLeader, unavailable("master_not_discovered_exception")),
 	forSentinel(security.ErrOverloaded, unavailable("es_rejected_execution_exception")),
 	forError(func(r *request, e *diskspace.Error) *fault { return unavailable("cluster_block_exception")(r, e) }),
+	forError(func(r *request, e *memory.Error) *fault { return unavailable("cluster_block_exception")(r, e) }),
 	forSentinel(security.ErrNotMember, unavailable("node_closed_exception")),
 	forError(func(_ *request, e *security.UpgradeError) *fault { return conflict(e) }),
 	forSentinel(security.ErrUpgradeFirst, func(_ *request, err error) *fault { return conflict(err) }),

@@ -15,6 +15,7 @@ import (
 	"jeton/internal/clustersettings"
 	"jeton/internal/diskspace"
 	"jeton/internal/lending"
+	"jeton/internal/memory"
 	"jeton/internal/overload"
 	"jeton/node/internal/clientport"
 )
@@ -28,6 +29,7 @@ type reading struct {
 	clients     clientport.Stats
 	clockOffset time.Duration
 	disk        diskspace.Reading
+	memory      memory.Reading
 	sawOther    bool // a node of another cluster
 	expiring    expiringTokens
 	files       []prometheus.Metric
@@ -103,6 +105,7 @@ func (n *Node) reading() reading {
 	r.files = n.fileMetrics()
 	r.sawOther = n.seesOtherCluster()
 	r.disk = n.diskSpace()
+	r.memory = n.memory.Read(n.state.Current().Size())
 	r.lateness, r.shed = n.gate.Lateness(), n.gate.Shed()
 	return r
 }
@@ -150,6 +153,7 @@ type nodeNumber struct {
 	always       bool // exists before this node is part of a cluster, too
 	fromLeader   bool // exists only while a leader reports on the members
 	fromDisk     bool // exists only while the disk's free space is known
+	fromMemory   bool // exists only while the memory's limit is known
 }
 
 // nodeNumbers is the table of a node's metrics.
@@ -224,7 +228,7 @@ func nodeNumbers() []nodeNumber {
 		{name: "jeton_guards", help: "Guards that have a session at this node.", kind: gauge, of: func(r reading) float64 { return float64(len(r.guards.Sessions)) }},
 		{name: "jeton_guard_leases", help: "Guards that hold a lease from this node. The others ask about every request.", kind: gauge, of: reading.guardLeases},
 		{name: "jeton_guard_delays_total", help: "Recalls that a guard of this node confirmed after 500 ms or more, or never. Revocations wait for recalls.", kind: counter, of: func(r reading) float64 { return float64(r.guards.Delays) }},
-	}, integrityNumbers(), overloadNumbers())
+	}, integrityNumbers(), overloadNumbers(), memoryNumbers())
 }
 
 func inMode(mode string) func(reading) float64 {
@@ -294,7 +298,7 @@ func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 		out <- prometheus.MustNewConstMetric(slowMemberDesc, prometheus.GaugeValue, 1, slow.Node, slow.Code)
 	}
 	for _, n := range c.numbers {
-		if (n.always || now.open) && (!n.fromLeader || now.leaderReports) && (!n.fromDisk || now.disk.Known()) {
+		if (n.always || now.open) && (!n.fromLeader || now.leaderReports) && (!n.fromDisk || now.disk.Known()) && (!n.fromMemory || now.memory.Known()) {
 			out <- prometheus.MustNewConstMetric(n.desc, n.kind, n.of(now))
 		}
 	}

@@ -30,6 +30,7 @@ import (
 	"jeton/internal/comparison"
 	"jeton/internal/diskspace"
 	"jeton/internal/integrity"
+	"jeton/internal/memory"
 	"jeton/internal/oidc"
 	"jeton/internal/overload"
 	"jeton/internal/system/dnscache"
@@ -77,6 +78,9 @@ type Options struct {
 	DefaultIssuer string
 	// AuditRoom is how many audit events may be queued; 0 is the default.
 	AuditRoom int
+	// RefuseGrowth makes the node refuse new records once the state takes two thirds of the process's memory limit.
+	// Without it, the node only warns. `jeton start` sets it.
+	RefuseGrowth bool
 	// Machine is what the node runs on. Only tests set it.
 	Machine machine.Machine
 }
@@ -112,6 +116,7 @@ type Node struct {
 
 	reserve *diskspace.Reserve
 	disk    atomic.Pointer[diskspace.Reading] // nil until it has been measured
+	memory  *memory.Watch
 
 	supervisor *supervisor
 	replaced   atomic.Bool // another run takes this run's place
@@ -139,6 +144,7 @@ func (n *Node) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	n.openMemory()
 	if err := n.runGate(); err != nil {
 		return err
 	}
@@ -262,6 +268,7 @@ func (n *Node) start(ctx context.Context) error {
 	n.background.Go(n.keepKeys)
 	n.background.Go(n.warnOfDifferences)
 	n.background.Go(n.watchDisk)
+	n.background.Go(n.watchMemory)
 	if n.provider != nil {
 		n.background.Go(func() { n.provider.Watch(n.ctx, n.log) })
 	}
@@ -311,6 +318,7 @@ func (n *Node) openServices() error {
 		Bounds:          n.clock,
 		Disk:            n.reserve,
 		SnapshotOverdue: n.adapter.snapshotOverdue,
+		Memory:          n.memory,
 		Logger:          n.log,
 	})
 	if err != nil {

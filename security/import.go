@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/budget"
 	"jeton/security/account"
 	"jeton/security/internal/keyimport"
 	"jeton/security/keyfile"
@@ -46,7 +47,7 @@ func (s *Service) ImportKeys(ctx context.Context, who Identity, r keyfile.Reques
 			return keyfile.Result{}, err
 		}
 		if r.DryRun {
-			return result, nil
+			return result, checkGrowth(s.proposer.memory, state, steps[len(steps)-1], budget.Change{})
 		}
 		ctx, err := s.authorizeAccounts(ctx, who, action, c.UserManaged...)
 		if err != nil {

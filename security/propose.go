@@ -15,6 +15,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/budget"
+	"jeton/internal/memory"
 	"jeton/security/audit"
 	"jeton/security/internal/auditevent"
 	"jeton/security/internal/replica"
@@ -56,6 +57,7 @@ type proposer struct {
 	// creatingRoots lets one request at a time propose the first root secret.
 	creatingRoots *semaphore.Weighted
 	space         *logSpace
+	memory        *memory.Watch
 }
 
 func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (code fsm.Code, again bool, err error) {
@@ -199,6 +201,9 @@ func (p *proposer) commit(ctx context.Context, term uint64, c fsm.Command, chang
 		defer done()
 	}
 	if err := p.space.check(c, change, large); err != nil {
+		return peer.Confirmation{}, err
+	}
+	if err := checkGrowth(p.memory, p.state.Current(), c, change); err != nil {
 		return peer.Confirmation{}, err
 	}
 	if !fsm.Revokes(c) {

@@ -113,6 +113,9 @@ func (r *Rehearsal) propose(ctx context.Context, command fsm.Command) (code fsm.
 	if err := r.s.directory.checkBudget(r.state, after, r.bounded); err != nil {
 		return "", false, err
 	}
+	if err := checkGrowth(r.s.proposer.memory, r.state, command, r.bounded); err != nil {
+		return "", false, err
+	}
 	r.s.directory.warnAboutBudget(ctx, r.state, after, r.bounded)
 	if r.state = after; code == fsm.PreconditionFailed {
 		err = ErrPreconditionFailed

@@ -17,6 +17,7 @@ import (
 	jetonfleet "jeton/internal/fleet"
 	"jeton/internal/freshness"
 	"jeton/internal/lending"
+	"jeton/internal/memory"
 	"jeton/internal/outage"
 	"jeton/internal/overload"
 	"jeton/internal/person"
@@ -73,6 +74,8 @@ type Config struct {
 	Disk *diskspace.Reserve
 	// SnapshotOverdue reports whether the log grows faster than snapshots shorten it; nil: it never does.
 	SnapshotOverdue func() bool
+	// Memory refuses growth while the state is too large for the node; nil refuses none.
+	Memory *memory.Watch
 	// Logger says what Purge has deleted.
 	Logger *slog.Logger
 }
@@ -152,7 +155,7 @@ func New(c Config) (*Service, error) {
 		logger:        cmp.Or(c.Logger, slog.New(slog.DiscardHandler)),
 	}
 	s.uses = lastuse.New(func(account string) string { return s.budgetOf(c.State.Current(), account) })
-	s.calls = calls.NewCounter(c.State.Current, s.directory.budgets)
+	s.calls = calls.NewCounter(c.State.Current, s.directory.budgets, c.Memory)
 	s.directory.policies = policyCache{state: c.State, known: map[string]*policy{}}
 	s.lender = lending.New(lending.Config[guardState]{
 		Node:       c.Lending,
@@ -161,7 +164,7 @@ func New(c Config) (*Service, error) {
 		Unreported: s.noteUnreported,
 	})
 	s.guardUses = newGuardUses(s.audit, c.Lending.HasLent)
-	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory, new(atomic.Uint64), semaphore.NewWeighted(1), newLogSpace(c, s.directory)}
+	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory, new(atomic.Uint64), semaphore.NewWeighted(1), newLogSpace(c, s.directory), c.Memory}
 	s.outages = outage.New(outage.Config{
 		Node: sync.OnceValue(func() string { return c.Peers.Self().ID }), State: c.State, Permit: s.replica.Permit,
 		Propose: s.proposeOutages, CheckMember: s.checkMember, Lender: s.lender, Now: c.Now, Reached: c.Bounds.Reached, Logger: s.logger,

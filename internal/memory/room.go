@@ -1,26 +1,32 @@
-// Package memory estimates how much more data this process can keep in memory.
 package memory
 
 import (
-	"math"
-	"os"
 	"runtime"
 	"runtime/metrics"
+
+	"jeton/internal/system/machine"
 )
 
 // Room returns by how many bytes the live heap may grow within GOMEMLIMIT, the limits of the
-// process's cgroups and the machine's available memory. It runs the garbage collector before
-// it returns less than wanted.
+// process's cgroups and the machine's available memory. It drops the ballast and runs the garbage
+// collector before it returns less than wanted.
 func Room(wanted int64) int64 {
 	if room := current().room(); room >= wanted {
 		return room
 	}
+	dropBallast()
 	runtime.GC()
 	return current().room()
 }
 
-// unlimited stands for no limit. Adding a size to it does not overflow.
-const unlimited = math.MaxInt64 / 4
+// entriesInFlight is how many log entries Raft sends at once to a member that lags.
+const entriesInFlight = 128
+
+// Staged estimates what the text of a backup takes on a member if it is staged in entries of that size. The allocator
+// rounds sizes up by an eighth.
+func Staged(text, entrySize int64) int64 {
+	return (text + min(text, entriesInFlight*entrySize)) / 8 * 9
+}
 
 // usage is the memory of a process, in bytes.
 type usage struct {
@@ -32,6 +38,13 @@ type usage struct {
 }
 
 func current() usage {
+	u := runtimeUsage()
+	u.free = machine.FreeMemory()
+	return u
+}
+
+// runtimeUsage leaves out what only the system knows.
+func runtimeUsage() usage {
 	samples := []metrics.Sample{
 		{Name: "/memory/classes/heap/objects:bytes"},
 		{Name: "/memory/classes/total:bytes"},
@@ -40,8 +53,8 @@ func current() usage {
 		{Name: "/gc/gogc:percent"},
 	}
 	metrics.Read(samples)
-	value := func(i int) int64 { return int64(min(samples[i].Value.Uint64(), unlimited)) }
-	return usage{heap: value(0), held: value(1) - value(2), free: free(os.DirFS("/")), softLimit: value(3), gcPercent: value(4)}
+	value := func(i int) int64 { return int64(min(samples[i].Value.Uint64(), machine.Unlimited)) }
+	return usage{heap: value(0), held: value(1) - value(2), softLimit: value(3), gcPercent: value(4)}
 }
 
 func (u usage) room() int64 {

@@ -1,4 +1,4 @@
-package cli
+package memory
 
 import (
 	"bytes"
@@ -16,8 +16,9 @@ func TestTheUntouchedHeapTakesNoMemoryEvenAfterACollection(t *testing.T) {
 	runtime.KeepAlive(bytes.Repeat([]byte{1}, 64<<20))
 	runtime.GC()
 
-	(&Program{OwnsProcess: true}).TuneCollector(Collector{Percent: 100, Ballast: 48 << 20})
-	untouched := ballast
+	KeepBallast(48 << 20)
+	defer dropBallast()
+	untouched := *ballast.Load()
 
 	resident := make([]byte, len(untouched)/os.Getpagesize())
 	_, _, errno := syscall.Syscall(syscall.SYS_MINCORE, uintptr(unsafe.Pointer(&untouched[0])), uintptr(len(untouched)), uintptr(unsafe.Pointer(&resident[0])))

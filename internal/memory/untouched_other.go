@@ -1,6 +1,6 @@
 //go:build !linux
 
-package cli
+package memory
 
 // release does nothing: only Linux has a call that makes the pages zero and free at once.
 func release([]byte) {}

@@ -97,6 +97,7 @@ var (
 	SecondCluster  = Kind{"second_cluster", Warning, "there is a second cluster"}
 	SettingsDiffer = Kind{"settings_differ", Warning, "the nodes' settings differ"}
 	IssuerHasPath  = Kind{"sso_issuer_path", Warning, "oauth.issuer has a path"}
+	StateLarge     = Kind{"state_large", Warning, "the state is nearly too large for a backup"}
 	BudgetLow      = Kind{"budget_low", Warning, "a namespace is running out of room"}
 
 	Unreachable = Kind{"node_unreachable", Critical, "NODE does not respond"}
@@ -124,6 +125,8 @@ var (
 	ClockWrong   = Kind{"clock_wrong", Warning, "the clock of NODE is wrong"}
 	ClockLeap    = Kind{"clock_leap", Warning, "NODE doubts the date"}
 	DiskLow      = Kind{"disk_low", Warning, "the disk of path.data at NODE is nearly full"}
+	MemoryLow    = Kind{"memory_low", Warning, "the state is large for the memory of NODE"}
+	MemoryFull   = Kind{"memory_full", Critical, "the state has filled the memory of NODE"}
 	BackupsFail  = Kind{"backups_fail", Warning, "scheduled backups fail at NODE"}
 	Late         = Kind{"node_late", Warning, "NODE has been late for some time"}
 	BootstrapOn  = Kind{"bootstrap_on", Warning, "NODE was started with --bootstrap"}

@@ -1,6 +1,10 @@
 package cli
 
-import "runtime/debug"
+import (
+	"runtime/debug"
+
+	"jeton/internal/memory"
+)
 
 // Collector has the settings of the garbage collector. Percent is GOGC. Ballast is untouched heap, in bytes, which
 // delays collections: otherwise a server with a small heap collects it after every few hundred requests.
@@ -9,14 +13,10 @@ type Collector struct{ Percent, Ballast int }
 // ForwarderCollector is for guards and proxies.
 var ForwarderCollector = Collector{Percent: 100, Ballast: 8 << 20}
 
-// ballast counts as heap, but uses no physical memory, because nobody writes to it.
-var ballast []byte
-
 // TuneCollector does nothing if the user has set GOGC, or a GOMEMLIMIT of which the ballast would take over a quarter.
 func (p *Program) TuneCollector(c Collector) {
-	if p.OwnsProcess && p.Getenv("GOGC") == "" && debug.SetMemoryLimit(-1) >= 4*int64(c.Ballast) {
+	if p.OwnsProcess && p.Getenv("GOGC") == "" && memory.FitsBallast(c.Ballast) {
 		debug.SetGCPercent(c.Percent)
-		ballast = make([]byte, c.Ballast)
-		release(ballast)
+		memory.KeepBallast(c.Ballast)
 	}
 }

@@ -20,6 +20,8 @@ type Machine struct {
 	PollFiles bool
 	// MeasureDisk replaces the operating system's measurement in Disk, unless it is nil.
 	MeasureDisk func(dir string) Disk
+	// MeasureMemory replaces the operating system's limits in Memory, unless it is nil.
+	MeasureMemory func() Memory
 	// Yield replaces the wait for the scheduler in Yielder, unless it is nil. The time that it takes makes a node late.
 	Yield func()
 }

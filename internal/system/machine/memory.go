@@ -1,64 +1,117 @@
-package memory
+package machine
 
 import (
 	"io/fs"
+	"iter"
+	"math"
+	"os"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
 )
 
-// free returns how many more bytes Linux can give this process. Other systems do not have
-// these files, and count as unlimited.
-func free(root fs.FS) int64 {
-	least := int64(unlimited)
-	if kib, ok := field(read(root, "proc/meminfo"), "MemAvailable:"); ok {
-		least = kib << 10
+// Unlimited stands for a limit that is absent or unknown. Adding a size to it does not overflow.
+const Unlimited = math.MaxInt64 / 4
+
+// Memory has the limits of a process, in bytes.
+type Memory struct {
+	// Limit is where the kernel kills the process: the least of the machine's memory and the cgroups' hard limits.
+	Limit int64
+	// High is where the kernel throttles the process: the least memory.high of its cgroups.
+	High int64
+}
+
+// Memory reads the limits of this process. Only Linux has these files, so other systems count as unlimited.
+func (m Machine) Memory() Memory {
+	if m.MeasureMemory == nil {
+		return measureMemory(os.DirFS("/"))
 	}
-	for line := range strings.Lines(read(root, "proc/self/cgroup")) {
-		_, rest, _ := strings.Cut(strings.TrimSpace(line), ":")
-		switch controllers, group, _ := strings.Cut(rest, ":"); {
-		case controllers == "":
-			least = min(least, cgroupV2.free(root, group))
-		case slices.Contains(strings.Split(controllers, ","), "memory"):
-			least = min(least, cgroupV1.free(root, group))
+	return m.MeasureMemory()
+}
+
+func measureMemory(root fs.FS) Memory {
+	m := Memory{Limit: meminfo(root, "MemTotal:"), High: Unlimited}
+	for g := range cgroups(root) {
+		m.Limit, m.High = min(m.Limit, g.limit(g.hard)), min(m.High, g.limit(memoryHigh))
+	}
+	return m
+}
+
+// FreeMemory returns how many more bytes Linux can give this process.
+func FreeMemory() int64 { return freeMemory(os.DirFS("/")) }
+
+func freeMemory(root fs.FS) int64 {
+	least := meminfo(root, "MemAvailable:")
+	for g := range cgroups(root) {
+		if limit := min(g.limit(g.hard), g.limit(memoryHigh)); limit < Unlimited {
+			least = min(least, limit-g.inUse())
 		}
 	}
 	return least
 }
 
+func meminfo(root fs.FS, name string) int64 {
+	if kib, ok := field(read(root, "proc/meminfo"), name); ok {
+		return kib << 10
+	}
+	return Unlimited
+}
+
 // hierarchy names the files of one version of cgroups.
 type hierarchy struct {
-	mount  string
-	limits []string
-	used   []string // the fields of memory.stat that the kernel cannot reclaim, unlike cached files
+	mount string
+	hard  string
+	used  []string // the fields of memory.stat that the kernel cannot reclaim, unlike cached files
 }
 
 var (
-	cgroupV1 = hierarchy{"sys/fs/cgroup/memory", []string{"memory.limit_in_bytes"}, []string{"total_rss", "total_shmem"}}
-	cgroupV2 = hierarchy{"sys/fs/cgroup", []string{"memory.max", "memory.high"}, []string{"anon", "shmem"}}
+	cgroupV1 = hierarchy{"sys/fs/cgroup/memory", "memory.limit_in_bytes", []string{"total_rss", "total_shmem"}}
+	cgroupV2 = hierarchy{"sys/fs/cgroup", "memory.max", []string{"anon", "shmem"}}
 )
 
-// free returns the least that is left in the group and its ancestors. A container may see
-// its own group at the mount point, and none of the directories below it.
-func (h hierarchy) free(root fs.FS, group string) int64 {
-	least := int64(unlimited)
-	for group = path.Join("/", group); ; group = path.Dir(group) {
-		dir := path.Join(h.mount, group)
-		for _, name := range h.limits {
-			if limit, err := strconv.ParseInt(read(root, path.Join(dir, name)), 10, 64); err == nil { // not "max"
-				least = min(least, limit-h.usedIn(root, dir))
+// memoryHigh exists only in version 2.
+const memoryHigh = "memory.high"
+
+type cgroup struct {
+	hierarchy
+	root fs.FS
+	dir  string
+}
+
+// cgroups yields the process's groups and their ancestors. A container may see its own group at the mount point, and
+// none of the directories below it.
+func cgroups(root fs.FS) iter.Seq[cgroup] {
+	return func(yield func(cgroup) bool) {
+		for line := range strings.Lines(read(root, "proc/self/cgroup")) {
+			_, rest, _ := strings.Cut(strings.TrimSpace(line), ":")
+			controllers, group, _ := strings.Cut(rest, ":")
+			h := cgroupV2
+			if slices.Contains(strings.Split(controllers, ","), "memory") {
+				h = cgroupV1
+			} else if controllers != "" {
+				continue
 			}
-		}
-		if group == "/" {
-			return least
+			for dir := path.Join(h.mount, path.Join("/", group)); strings.HasPrefix(dir, h.mount); dir = path.Dir(dir) {
+				if !yield(cgroup{h, root, dir}) {
+					return
+				}
+			}
 		}
 	}
 }
 
-func (h hierarchy) usedIn(root fs.FS, dir string) (sum int64) {
-	stat := read(root, path.Join(dir, "memory.stat"))
-	for _, name := range h.used {
+func (g cgroup) limit(file string) int64 {
+	limit, err := strconv.ParseInt(read(g.root, path.Join(g.dir, file)), 10, 64)
+	if err != nil { // the file is missing, or says "max"
+		return Unlimited
+	}
+	return min(limit, Unlimited)
+}
+
+func (g cgroup) inUse() (sum int64) {
+	stat := read(g.root, path.Join(g.dir, "memory.stat"))
+	for _, name := range g.used {
 		n, _ := field(stat, name)
 		sum += n
 	}

@@ -1,7 +1,6 @@
-package memory
+package machine
 
 import (
-	"runtime/debug"
 	"testing"
 	"testing/fstest"
 )
@@ -10,50 +9,38 @@ func TestTheTightestLimitOfTheSystemCounts(t *testing.T) {
 	const meminfo = "MemTotal: 9000 kB\nMemAvailable:    8000 kB\n"
 	for what, c := range map[string]struct {
 		files map[string]string
-		want  int64
+		free  int64
+		want  Memory
 	}{
-		"another system": {nil, unlimited},
+		"another system": {nil, Unlimited, Memory{Unlimited, Unlimited}},
 		"no cgroup limit": {map[string]string{
 			"proc/meminfo": meminfo, "proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": "max\n",
-		}, 8000 << 10},
+		}, 8000 << 10, Memory{9000 << 10, Unlimited}},
 		"a container with cgroup v2": {map[string]string{
 			"proc/meminfo": meminfo, "proc/self/cgroup": "0::/\n",
 			"sys/fs/cgroup/memory.max": "5000\n", "sys/fs/cgroup/memory.stat": "anon 1000\nfile 3000\nshmem 500\nanon_thp 7\n",
-		}, 3500},
+		}, 3500, Memory{5000, Unlimited}},
 		"a systemd slice above the service": {map[string]string{
 			"proc/meminfo": meminfo, "proc/self/cgroup": "0::/a.slice/jeton.service\n",
 			"sys/fs/cgroup/a.slice/jeton.service/memory.max": "9000\n", "sys/fs/cgroup/a.slice/memory.high": "4000\n",
-		}, 4000},
+		}, 4000, Memory{9000, 4000}},
 		"a container with cgroup v1": {map[string]string{
 			"proc/meminfo": meminfo, "proc/self/cgroup": "5:cpu,cpuacct:/docker/1\n4:memory:/docker/1\n",
 			"sys/fs/cgroup/memory/memory.limit_in_bytes": "5000\n", "sys/fs/cgroup/memory/memory.stat": "rss 1\ntotal_rss 2000\n",
-		}, 3000},
+		}, 3000, Memory{5000, Unlimited}},
+		"cgroup v1 without a limit": {map[string]string{
+			"proc/meminfo": meminfo, "proc/self/cgroup": "4:memory:/\n", "sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n",
+		}, 8000 << 10, Memory{9000 << 10, Unlimited}},
 	} {
 		root := fstest.MapFS{}
 		for name, text := range c.files {
 			root[name] = &fstest.MapFile{Data: []byte(text)}
 		}
-		if got := free(root); got != c.want {
-			t.Errorf("%s: %d, want %d", what, got, c.want)
+		if got := freeMemory(root); got != c.free {
+			t.Errorf("%s: %d bytes are free, want %d", what, got, c.free)
 		}
-	}
-}
-
-func TestGarbageNeedsRoomUnlessTheCollectorKnowsTheLimit(t *testing.T) {
-	u := usage{heap: 1000, held: 2000, free: 13000, softLimit: unlimited, gcPercent: 50}
-	if got := u.room(); got != 7000 {
-		t.Errorf("without GOMEMLIMIT: %d", got)
-	}
-	u.softLimit = 12000
-	if got := u.room(); got != 8600 {
-		t.Errorf("with GOMEMLIMIT: %d", got)
-	}
-}
-
-func TestTheRoomOfThisProcessIsWithinItsGOMEMLIMIT(t *testing.T) {
-	const limit = 64 << 20
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
-	if room := Room(limit); room <= 0 || room >= limit {
-		t.Errorf("%d", room)
+		if got := measureMemory(root); got != c.want {
+			t.Errorf("%s: the limits are %+v, want %+v", what, got, c.want)
+		}
 	}
 }

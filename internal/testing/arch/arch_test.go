@@ -34,7 +34,7 @@ var rules = []rule{
 	commands("program", "cmd/internal/cli/...", "node"),
 	{
 		pkg:     "cmd/internal/cli",
-		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/text/strictjson", "internal/text/spelling", "internal/finding", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
+		ours:    []string{"internal/memory", "internal/system/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/text/strictjson", "internal/text/spelling", "internal/finding", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
 		foreign: []string{"github.com/spf13", "golang.org/x/term"},
 	},
 	{
@@ -71,7 +71,7 @@ var rules = []rule{
 	},
 	commands("record", "internal/finding", "cmd/internal/cli/identity", "internal/person", "internal/rolemapping", "internal/text/wildcard", "internal/text/bytesize", "internal/text/timevalue", "internal/text/levenshtein", "internal/servicelint", "internal/text/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("renewal", "security/token", "security/workload"),
-	commands("server", "cmd/internal/cli/apply", "cmd/internal/cli/child", "node", "node/settings", "security/token"),
+	commands("server", "cmd/internal/cli/apply", "cmd/internal/cli/child", "internal/memory", "node", "node/settings", "security/token"),
 	{
 		pkg:     "cmd/internal/cli/signin",
 		ours:    []string{"client", "cmd/internal/cli", "internal/system/localfile", "internal/person"},
@@ -81,7 +81,7 @@ var rules = []rule{
 	commands("tokens", "internal/fleet", "internal/finding", "cmd/internal/cli/identity", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/finding", "internal/diskspace", "internal/system/dnscache", "internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
+		ours:    []string{"internal/finding", "internal/diskspace", "internal/memory", "internal/system/dnscache", "internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -95,7 +95,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"internal/diskspace", "internal/finding/gather", "httpapi/response", "internal/overload", "internal/fleet", "internal/integrity", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
+		ours:    []string{"internal/diskspace", "internal/finding/gather", "internal/memory", "httpapi/response", "internal/overload", "internal/fleet", "internal/integrity", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -104,15 +104,15 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"internal/text/timevalue", "internal/diskspace", "internal/budget", "internal/finding/...", "internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
+		ours: []string{"internal/text/timevalue", "internal/diskspace", "internal/memory", "internal/budget", "internal/finding/...", "internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"internal/slowness", "internal/diskspace", "internal/comparison", "internal/integrity", "internal/system/longlock", "admin/backup", "internal/clocks", "internal/system/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/fanout", "internal/text/shell"},
+		ours: []string{"internal/slowness", "internal/diskspace", "internal/comparison", "internal/integrity", "internal/system/longlock", "admin/backup", "internal/clocks", "internal/system/unreachable", "internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/fanout", "internal/text/shell"},
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"internal/diskspace", "internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/text/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/serviceca", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/text/timevalue", "internal/text/wildcard", "cluster/peer", "internal/fanout", "internal/text/shell", "security/trust", "security/workload", "internal/lending", "internal/outage", "internal/overload", "internal/fleet"},
+		ours:    []string{"internal/diskspace", "internal/filecompare", "internal/memory", "internal/remedy", "internal/person", "internal/servicelint", "internal/text/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/serviceca", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/text/timevalue", "internal/text/wildcard", "cluster/peer", "internal/fanout", "internal/text/shell", "security/trust", "security/workload", "internal/lending", "internal/outage", "internal/overload", "internal/fleet"},
 		foreign: []string{"golang.org/x/sync/semaphore", "golang.org/x/sync/singleflight"},
 	},
 	{
@@ -191,7 +191,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/calls",
-		ours: []string{"fsm", "internal/budget", "internal/clustersettings", "internal/person", "internal/text/wildcard", "security/keyfile", "security/service"},
+		ours: []string{"fsm", "internal/budget", "internal/clustersettings", "internal/memory", "internal/person", "internal/text/wildcard", "security/keyfile", "security/service"},
 	},
 	{
 		pkg:  "security/internal/serviceca",
@@ -384,7 +384,8 @@ var rules = []rule{
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
-		pkg: "admin/internal/memory",
+		pkg:  "internal/memory",
+		ours: []string{"internal/text/bytesize"},
 	},
 	{
 		pkg: "node/internal/kubernetes",
@@ -419,7 +420,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "node/internal/clientport",
-		ours: []string{"httpapi", "internal/overload", "internal/system/connlimit", "internal/system/localfile", "internal/system/rawconn", "node/settings"},
+		ours: []string{"httpapi", "internal/memory", "internal/overload", "internal/system/connlimit", "internal/system/localfile", "internal/system/rawconn", "node/settings"},
 	},
 	{
 		pkg: "internal/system/rawconn",

@@ -73,6 +73,7 @@ func Machine(t testing.TB) machine.Machine {
 	found, _ := machines.Load(t)
 	m, _ := found.(machine.Machine)
 	m.MeasureDisk = func(string) machine.Disk { return machine.Disk{Bytes: 100 << 30, FreeBytes: 80 << 30} }
+	m.MeasureMemory = func() machine.Memory { return machine.Memory{Limit: 16 << 30, High: machine.Unlimited} }
 	return m
 }
 

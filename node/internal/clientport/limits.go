@@ -8,11 +8,11 @@ import (
 	"net"
 	"net/http"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
 
+	"jeton/internal/memory"
 	"jeton/internal/overload"
 	"jeton/internal/system/connlimit"
 	"jeton/internal/system/rawconn"
@@ -43,7 +43,7 @@ type clientLimits struct{ connections, requests *connlimit.Limiter }
 // newClientLimits uses at most half of the memory (GOMEMLIMIT) and half of the files that
 // the process may open.
 func newClientLimits() *clientLimits {
-	places := min(maxClientConnections, int64(maxOpenFiles()/2), max(minClientConnections, debug.SetMemoryLimit(-1)/2/clientMemory))
+	places := min(maxClientConnections, int64(maxOpenFiles()/2), max(minClientConnections, memory.Configured()/2/clientMemory))
 	return &clientLimits{connections: connlimit.New(int(places)), requests: connlimit.New(requestsEach * int(places))}
 }
 

@@ -32,7 +32,7 @@ func newState(t testing.TB) *replicated { return &replicated{Machine: fsm.New(),
 // counter returns a Counter for which the namespaces shop-* share a budget.
 func (s *replicated) counter() *Counter {
 	budgets := budget.NewTable([]string{"shop-*/*"})
-	return NewCounter(s.Current, func(*fsm.State) *budget.Table { return budgets })
+	return NewCounter(s.Current, func(*fsm.State) *budget.Table { return budgets }, nil)
 }
 
 func withCounter(t testing.TB) (*replicated, *Counter) {

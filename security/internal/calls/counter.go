@@ -14,6 +14,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/budget"
+	"jeton/internal/memory"
 	"jeton/security/service"
 )
 
@@ -25,6 +26,7 @@ const maxBatch, maxBatchBytes = 1000, fsm.MaxEntry / 2
 type Counter struct {
 	state   func() *fsm.State
 	budgets func(*fsm.State) *budget.Table
+	memory  *memory.Watch
 	seed    maphash.Seed
 	shards  [64]shard
 	meters  meters
@@ -68,9 +70,9 @@ type tally struct {
 }
 
 // NewCounter returns a counter without calls.
-func NewCounter(state func() *fsm.State, budgets func(*fsm.State) *budget.Table) *Counter {
+func NewCounter(state func() *fsm.State, budgets func(*fsm.State) *budget.Table, watch *memory.Watch) *Counter {
 	return &Counter{
-		state: state, budgets: budgets, seed: maphash.MakeSeed(), pending: ledger{},
+		state: state, budgets: budgets, memory: watch, seed: maphash.MakeSeed(), pending: ledger{},
 		meters: meters{byName: map[string]*meter{}, taken: map[string]int64{}},
 		turn:   make(chan struct{}, 1), last: fsm.CallBatch{Run: rand.Text()},
 	}
@@ -273,6 +275,7 @@ func (c *Counter) take(k kind) *tally {
 func (c *Counter) collect(kinds []kind) (services []fsm.ServiceCalls) {
 	state := c.state()
 	room := newRoom(state, c.budgets(state))
+	room.closed = c.memory.Read(state.Size()).Full()
 	for _, k := range kinds {
 		t := c.take(k)
 		if t == nil {

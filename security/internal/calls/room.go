@@ -70,6 +70,7 @@ type room struct {
 	stored  ledger
 	free    map[string]int64 // by budget
 	read    map[string]bool  // the namespaces whose rows are in stored
+	closed  bool             // the node's memory has no room for new rows
 
 	last caller
 	rows map[fsm.CallKey]bool // of last
@@ -84,6 +85,9 @@ func newRoom(state *fsm.State, budgets *budget.Table) *room {
 func (r *room) admits(k kind) bool {
 	if k.Account == service.OtherCallers || r.has(k) {
 		return true
+	}
+	if r.closed {
+		return false
 	}
 	whole, enforced := clustersettings.BudgetOf(r.state)
 	p, limit := partiesOf(r.budgets, k.service, k.CallKey), whole/8

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
+	"jeton/internal/memory"
 	"jeton/internal/system/localfile"
 	"jeton/node"
 	"jeton/node/settings"
@@ -63,6 +64,9 @@ the file that ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 				return err
 			}
 			p.TuneCollector(nodeCollector)
+			if p.OwnsProcess && p.Getenv("GOMEMLIMIT") == "" {
+				memory.FollowLimit()
+			}
 			return runNode(cmd.Context(), options)
 		},
 	}
@@ -106,6 +110,8 @@ func nodeOptions(p *cli.Program, o startOptions) (node.Options, error) {
 		Version:   p.Version,
 		Logger:    logger,
 		Machine:   p.Machine,
+
+		RefuseGrowth: true,
 	}
 	if cli.IsTerminal(p.Stdout) {
 		options.ShowPassword = func(password string) {

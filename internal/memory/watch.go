@@ -1,0 +1,122 @@
+// Package memory keeps a node's state within the node's memory. Every node holds the whole state, so all nodes would be
+// killed together, and again at each start. The package judges the state's size and never the heap, because
+// unauthenticated clients can enlarge the heap. docs/operate/memory.md states the rules.
+package memory
+
+import (
+	"fmt"
+	"sync/atomic"
+
+	"jeton/internal/problem"
+	"jeton/internal/system/machine"
+	"jeton/internal/text/bytesize"
+)
+
+// Watch follows the limits of one node. A nil Watch refuses nothing.
+type Watch struct {
+	Node    string // the node's name
+	Machine machine.Machine
+	Refuses bool // otherwise the node only warns
+	// EntrySize is the usual size of a restore's log entries, in bytes.
+	EntrySize int64
+
+	limits atomic.Pointer[limits]
+}
+
+type limits struct {
+	machine.Memory
+	configured int64 // see Configured
+	restorable int64 // what Room would return at an equal, empty node
+}
+
+// emptyHeap is more than the heap of a node without records, in bytes.
+const emptyHeap = 8 << 20
+
+// Measure reads the limits, adapts the garbage collector to them, and judges a state of that size. Call it before any
+// other method, and then every few seconds.
+func (w *Watch) Measure(size int64) Reading {
+	system := w.Machine.Memory()
+	follow(system)
+	empty := runtimeUsage()
+	empty.heap, empty.held, empty.free = emptyHeap, 0, min(system.Limit, system.High)
+	w.limits.Store(&limits{system, min(Configured(), machine.Unlimited), empty.room()})
+	r := w.Read(size)
+	if r.Low() {
+		dropBallast()
+	}
+	return r
+}
+
+// Read judges a state of that size by the latest limits.
+func (w *Watch) Read(size int64) Reading {
+	if w == nil {
+		return Reading{Size: size}
+	}
+	return Reading{size, *w.limits.Load(), w}
+}
+
+// Reading compares a state with a node's limits. The zero value knows no limit.
+type Reading struct {
+	Size int64 // of the state, in bytes
+	limits
+	watch *Watch
+}
+
+// Known reports whether the system's limit is known.
+func (r Reading) Known() bool { return r.watch != nil && r.Limit < machine.Unlimited }
+
+// capacity is the limit for warnings. A GOMEMLIMIT stands for the limit of which it is four fifths.
+func (r Reading) capacity() int64 { return min(r.Limit, r.High, r.configured/4*5) }
+
+// Low reports whether a recovery may need more memory than the node has. Installing a snapshot takes a second copy of
+// the state.
+func (r Reading) Low() bool {
+	return r.watch != nil && (r.Size > r.capacity()/3 || Staged(r.Size, r.watch.EntrySize) > r.restorable)
+}
+
+// Full reports whether the node refuses growth.
+func (r Reading) Full() bool { return r.Known() && r.watch.Refuses && r.Size >= r.Limit/3*2 }
+
+// Overfull reports whether the node also refuses a team's edits that take access away, if they enlarge the state. A team
+// could otherwise kill all nodes by narrowing its trusts with long claims.
+func (r Reading) Overfull() bool { return r.Full() && r.Size >= r.Limit/4*3 }
+
+// Error refuses a change for the sake of a node's memory.
+type Error struct{ Reading }
+
+func (e *Error) Error() string {
+	return fmt.Sprintf("the memory of %s is nearly full: the cluster's state takes %s of its %s; nothing was changed: delete what is no longer needed, "+
+		"which always works, or ask an administrator to %s", e.watch.Node, bytesize.Rounded(e.Size), bytesize.Rounded(e.Limit), e.enlarge())
+}
+
+// Warning says what the node lacks and what to do. largest names the largest part of the state, unless it is empty.
+func (r Reading) Warning(largest string) problem.Problem {
+	if !r.Low() {
+		return problem.Problem{}
+	}
+	kind, limit := problem.MemoryLow, r.capacity()
+	effect := "installing a snapshot may kill that node, and a backup may not fit an equal node"
+	if r.Full() {
+		kind, limit = problem.MemoryFull, r.Limit
+		effect = "that node refuses new tokens, imports, accounts, trusts, services and roles"
+	}
+	cause := fmt.Sprintf("the cluster's state takes %s of the %s of memory at %s, so %s", bytesize.Rounded(r.Size), bytesize.Rounded(limit), r.watch.Node, effect)
+	if largest != "" {
+		cause += "; the largest part is " + largest
+	}
+	return kind.At(r.watch.Node, cause, r.enlarge()+", or delete what is no longer needed")
+}
+
+// enlarge names the limits to raise. With them, the state can grow by a third before the next warning.
+func (r Reading) enlarge() string {
+	const step = 256 << 20
+	wanted := (4*r.Size/step + 1) * step
+	remedy := fmt.Sprintf("give %s at least %s of memory", r.watch.Node, bytesize.Rounded(wanted))
+	if r.High < wanted {
+		remedy += ", also in its cgroup's memory.high"
+	}
+	if soft := softLimitOf(wanted); r.configured < soft {
+		remedy += fmt.Sprintf(" with GOMEMLIMIT=%dMiB", soft>>20)
+	}
+	return remedy
+}

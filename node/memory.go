@@ -1,0 +1,113 @@
+package node
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"jeton/admin/backup"
+	"jeton/fsm"
+	"jeton/internal/memory"
+	"jeton/internal/problem"
+	"jeton/internal/text/bytesize"
+)
+
+// memoryInterval is short, so that the node soon follows a resize of its container.
+const memoryInterval = 2 * time.Second
+
+// openMemory judges by the size of the newest snapshot. Loading that snapshot may get the node killed, so the log must name
+// the cause first.
+func (n *Node) openMemory() {
+	n.memory = &memory.Watch{Node: n.Name(), Machine: n.opts.Machine, Refuses: n.opts.RefuseGrowth, EntrySize: backup.MaxSize / fsm.MaxStagedChunks}
+	if warning := n.memory.Measure(n.snapshotSize()).Warning(""); warning.Exists() {
+		n.log.Warn("judging by the snapshot that this node is about to load, " + warning.String())
+	}
+}
+
+// snapshotSize returns the size of the newest snapshot, or 0. The start reports files that cannot be read.
+func (n *Node) snapshotSize() (bytes int64) {
+	dir := os.DirFS(n.id.path(raftDir))
+	files, _ := fs.Glob(dir, "snapshots/*[0-9]/state.bin") // the name of an unfinished snapshot ends with .tmp
+	var newest time.Time
+	for _, file := range files {
+		if info, err := fs.Stat(dir, file); err == nil && info.ModTime().After(newest) {
+			newest, bytes = info.ModTime(), info.Size()
+		}
+	}
+	return bytes
+}
+
+// watchMemory follows the limits, and logs each change of the warning.
+func (n *Node) watchMemory() {
+	for logged := ""; ; {
+		select {
+		case <-n.ctx.Done():
+			return
+		case <-time.After(min(n.opts.upkeepInterval(), memoryInterval)):
+		}
+		switch code := n.memory.Measure(n.state.Current().Size()).Warning("").Code; code {
+		case logged:
+		case "":
+			logged = code
+			n.log.Info("the cluster's state fits this node's memory again")
+		default:
+			logged = code
+			n.log.Warn(n.memoryWarning().String())
+		}
+	}
+}
+
+func (n *Node) memoryWarning() problem.Problem {
+	state := n.state.Current()
+	if r := n.memory.Read(state.Size()); r.Low() { // first, because largestPart reads all tallies
+		return r.Warning(largestPart(state))
+	}
+	return problem.Problem{}
+}
+
+// largestPart names the namespace that takes most of the state, unless what belongs to no namespace takes more.
+func largestPart(state *fsm.State) string {
+	namespaces, rest := map[string]int64{}, state.Size()
+	largest := ""
+	for kind := range fsm.UsageOfLogins + 1 {
+		for owner, bytes := range state.Owners(kind, "") {
+			namespace, _, _ := strings.Cut(owner, "/")
+			namespaces[namespace] += bytes
+			rest -= bytes
+			if namespaces[namespace] > namespaces[largest] {
+				largest = namespace
+			}
+		}
+	}
+	if rest > namespaces[largest] {
+		return fmt.Sprintf("outside the budgets (%s): built-in accounts, users, roles and SSO users", bytesize.Rounded(rest))
+	}
+	return fmt.Sprintf("the namespace [%s] (%s)", largest, bytesize.Rounded(namespaces[largest]))
+}
+
+// largeState leaves a tenth for a warning before backups become too large. A backup is rarely larger than its state's size.
+const largeState = backup.MaxSize / 10 * 9
+
+// backupSizeWarning comes only from the leader, because it is the same at every node.
+func (n *Node) backupSizeWarning() problem.Problem {
+	if c := n.adapter.cluster.Load(); c == nil || !c.Leads() || n.state.Current().Size() <= largeState {
+		return problem.Problem{}
+	}
+	return problem.StateLarge.New(
+		fmt.Sprintf("the cluster's state takes over %s, and a backup of over %s cannot be restored", bytesize.Rounded(largeState), bytesize.Rounded(backup.MaxSize)),
+		"delete what is no longer needed, or move some namespaces to a second cluster; `jeton budget` lists the largest")
+}
+
+func memoryNumbers() []nodeNumber {
+	const gauge = prometheus.GaugeValue
+	return []nodeNumber{
+		{name: "jeton_state_size_bytes", help: "The estimated memory for the replicated state.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.memory.Size) }},
+		{name: "jeton_memory_limit_bytes", help: "The least of the machine's memory and the cgroups' hard limits. Missing while it is unknown.", kind: gauge, always: true, fromMemory: true, of: func(r reading) float64 { return float64(r.memory.Limit) }},
+		{name: "jeton_memory_low", help: "1 while the state may be too large for this node to install a snapshot, or for a restore, else 0.", kind: gauge, always: true, of: func(r reading) float64 { return oneIf(r.memory.Low() || r.memory.Size > largeState) }},
+		{name: "jeton_memory_full", help: "1 while this node refuses new records for the sake of its memory, else 0.", kind: gauge, always: true, of: func(r reading) float64 { return oneIf(r.memory.Full()) }},
+	}
+}

@@ -1,0 +1,76 @@
+package security
+
+import (
+	"reflect"
+	"slices"
+
+	"jeton/fsm"
+	"jeton/internal/budget"
+	"jeton/internal/memory"
+	"jeton/internal/resource"
+	"jeton/security/account"
+	"jeton/security/internal/reduction"
+	"jeton/security/internal/stored"
+)
+
+// checkGrowth returns a *memory.Error if the state is too large for this node, and the command would enlarge it without
+// taking access away. Like logSpace, it lists what it refuses, so that no new kind of login or revocation is refused by mistake.
+func checkGrowth(watch *memory.Watch, before *fsm.State, c fsm.Command, change budget.Change) error {
+	reading := watch.Read(before.Size())
+	if !reading.Full() || !canWait(c) {
+		return nil
+	}
+	after, _ := before.Try(c)
+	bounded := change.Owners != nil && reading.Overfull()
+	if after.Size() <= before.Size() || (!bounded && reducesAccess(before, after, c)) {
+		return nil
+	}
+	return &memory.Error{Reading: reading}
+}
+
+func canWait(c fsm.Command) bool {
+	switch c := c.(type) {
+	case *fsm.CreateServiceToken, *fsm.ImportServiceTokens, *fsm.PutServiceAccount, *fsm.PutTrust, *fsm.PutRole:
+		return true
+	case *fsm.PutRecord:
+		return c.Record.Kind == fsm.ServiceKind
+	}
+	return false
+}
+
+// reducesAccess judges the states and not the request, because only a team's request has been judged before.
+func reducesAccess(before, after *fsm.State, c fsm.Command) bool {
+	narrowed := func(kind *resource.Kind, name resource.Name) bool {
+		previous, existed := stored.Find(before, kind, name)
+		next, _ := stored.Find(after, kind, name)
+		return existed && (&change{kind: kind, settings: next.Settings}).reduces(previous.Settings)
+	}
+	switch c := c.(type) {
+	case *fsm.PutServiceAccount:
+		return narrowed(resource.Accounts, resource.Accounts.Split(c.Account.Name))
+	case *fsm.PutTrust:
+		return narrowed(resource.Trusts, append(resource.Accounts.Split(c.Trust.Account), c.Trust.Name))
+	case *fsm.PutRecord:
+		return narrowed(resource.Services, resource.Services.Split(c.Record.Name))
+	case *fsm.PutRole:
+		previous, existed := before.Role(c.Role.Name)
+		return existed && mayNarrowRole(previous, &c.Role)
+	}
+	return false
+}
+
+// mayNarrowRole reports whether a role loses or changes any of its entries. It does not compare patterns, so it errs on
+// the side of a revocation.
+func mayNarrowRole(previous, next *fsm.Role) bool {
+	a, errBefore := account.ParseDescriptor(nil, previous.Descriptor)
+	b, errAfter := account.ParseDescriptor(nil, next.Descriptor)
+	return errBefore != nil || errAfter != nil ||
+		!reduction.Within(a.Cluster, b.Cluster) || !reduction.Within(a.RunAs, b.RunAs) || !reflect.DeepEqual(a.Global, b.Global) ||
+		losesEntry(a.Indices, b.Indices) || losesEntry(a.Applications, b.Applications) ||
+		losesEntry(a.RemoteIndices, b.RemoteIndices) || losesEntry(a.RemoteCluster, b.RemoteCluster)
+}
+
+// losesEntry compares by position, so that its cost is linear.
+func losesEntry[E any](before, after []E) bool {
+	return len(after) < len(before) || !slices.EqualFunc(before, after[:len(before)], func(a, b E) bool { return reflect.DeepEqual(a, b) })
+}
