@@ -54,13 +54,14 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 # The suites that a plain `go test` leaves out; see testkit.Suite. `make model SUITES=large` adds one.
 export SUITES
 override SUITES := $(sort slow $(SUITES))
-ageing compose-test damage exhaustive fleet gray install-test mishaps releases soak: override SUITES += $@
+ageing compose-test damage exhaustive fleet gray install-test memory mishaps releases soak: override SUITES += $@
 release-test: override SUITES += $@ install-test
+memory: override SUITES += compose-test
 
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods ageing mishaps gray load scale figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods ageing memory mishaps gray load scale figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
 
 # A line that begins with ##@ is the title of the targets below it.
 help:
@@ -216,6 +217,10 @@ floods: ## what strangers can do to a node, TIME=5s each: memory, and how long i
 # The volumes take up to 6 GiB of memory.
 ageing: ## three nodes on the chart's volumes: a week of traffic, a flood of edits, full disks, a million tokens
 	cd test && $(GO) test ./ageing -v -count 1 -parallel 1 -timeout 6h -run '$(STORY)' -ageing.percent=$(PERCENT)
+
+# STORY=Million or STORY=Outgrows/256 runs a part. It needs Docker and Compose.
+memory: ## three containers whose state outgrows their memory: the warning, the refusals and the way back
+	cd test && $(GO) test ./compose -v -count 1 -timeout 1h -run '$(or $(filter-out .,$(STORY)),Memory)'
 
 # STORY=Unmounted or STORY=Overlayfs-stopped-all picks rows. It needs root and mkfs.btrfs.
 mishaps: ## passing and lasting faults of path.data, on one node and on all, compared with 0.6.0 or MISHAPSBASE=commit

@@ -39,8 +39,9 @@ type node struct{ name, port string }
 
 func (n *node) url() string { return "https://127.0.0.1:" + n.port }
 
-// startProject builds the image, starts three nodes and waits until they are healthy.
-func startProject(t *testing.T, program []string) *project {
+// startProject builds the image, starts three nodes and waits until they are healthy. env is added to the
+// environment of Compose.
+func startProject(t *testing.T, program []string, env ...string) *project {
 	t.Helper()
 	id := strings.ToLower(rand.Text()[:8])
 	p := &project{t: t, program: program, name: "jeton-test-" + id, image: "jeton:test-" + id}
@@ -49,6 +50,7 @@ func startProject(t *testing.T, program []string) *project {
 	p.ctx, _ = signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	t.Cleanup(cancel)
 	p.env = []string{"COMPOSE_PROJECT_NAME=" + p.name, "JETON_IMAGE=" + p.image, "ELASTIC_PASSWORD=", "COMPOSE_PROFILES="}
+	p.env = append(p.env, env...)
 	for i := range 4 {
 		_, port, _ := net.SplitHostPort(testkit.FreeAddress(t))
 		p.nodes = append(p.nodes, &node{fmt.Sprintf("node%d", i), port})

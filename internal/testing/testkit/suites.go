@@ -25,13 +25,14 @@ const (
 	Fleet      Suite = "fleet"
 	Gray       Suite = "gray"
 	Install    Suite = "install-test"
+	Memory     Suite = "memory"
 	Mishaps    Suite = "mishaps"
 	Release    Suite = "release-test"
 	Releases   Suite = "releases"
 	Soak       Suite = "soak"
 )
 
-var suites = []Suite{Slow, Large, Ageing, Compose, Damage, Exhaustive, Fleet, Gray, Install, Mishaps, Release, Releases, Soak}
+var suites = []Suite{Slow, Large, Ageing, Compose, Damage, Exhaustive, Fleet, Gray, Install, Memory, Mishaps, Release, Releases, Soak}
 
 // Chosen reports whether SUITES names the suite. It panics at an unknown name, because a run with a
 // misspelled suite would pass without that suite's tests.
