@@ -75,7 +75,7 @@ func (s frugalSnapshots) Create(version raft.SnapshotVersion, index, term uint64
 	if err != nil || s.c.cfg.Disk.Check(diskspace.Snapshots) != nil {
 		return sink, err
 	}
-	return frugalSink{sink, s.c.cfg.Disk.Writer(diskspace.Snapshots, s.c.cfg.Dir, sink)}, nil
+	return frugalSink{sink, s.c.cfg.Disk.SnapshotWriter(sink)}, nil
 }
 
 type frugalSink struct {

@@ -161,8 +161,8 @@ func (a *adapter) do(f func(*cluster.Cluster) error) error {
 	}
 	if stalled := c.DiskStalled(); stalled > 0 {
 		reason := fmt.Sprintf("the disk of this node has completed no write for %s; nothing was changed; use another node", stalled.Round(time.Second))
-		if a.diskSpace().Warning(a.self.Name).Exists() {
-			reason += "; the disk of path.data is probably full: see docs/operate/disk.md#a-full-disk"
+		if disk := a.diskSpace(); disk.Warning(a.self.Name).Exists() {
+			reason += "; " + disk.Name() + " is probably full: see docs/operate/disk.md#a-full-disk"
 		}
 		return &security.NotReadyError{Reason: reason}
 	}

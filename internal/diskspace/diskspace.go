@@ -1,4 +1,4 @@
-// Package diskspace keeps a reserve on the disk of path.data, so that Raft can always store a login or a
+// Package diskspace keeps a reserve on the disks of path.data, so that Raft can always store a login or a
 // revocation. Each node decides from its own disk, so one full replica stops nobody else. Space that cannot be
 // measured refuses nothing. docs/operate/disk.md states the rules.
 package diskspace
@@ -59,28 +59,29 @@ func (r *Reserve) SetSnapshot(bytes uint64) {
 	}
 }
 
-// Measure measures the disk now. That takes one system call.
-func (r *Reserve) Measure() Reading { return r.measure(r.Dir) }
-
-func (r *Reserve) measure(dir string) Reading { return Reading{r.Machine.Disk(dir), r.snapshot.Load()} }
-
-// Check returns an *Error if the disk is too full for the use.
-func (r *Reserve) Check(use Use) error {
-	if r == nil {
-		return nil
-	}
-	return r.CheckWrite(use, r.Dir, 0)
+func (r *Reserve) measure(dir string) Reading {
+	return Reading{Disk: r.Machine.Disk(dir), snapshot: r.snapshot.Load()}
 }
 
-// CheckWrite returns an *Error if a write of that size into dir would leave too little room on the disk of
+// Check returns an *Error if a disk with Raft's files is too full for the use.
+func (r *Reserve) Check(use Use) error {
+	if full, lacks := r.raftLacks(use, 0); lacks {
+		return full.nearlyFull(r.Node)
+	}
+	return nil
+}
+
+// CheckWrite returns an *Error if a write of that size into dir would leave too little room on a disk of
 // path.data. No portable call tells whether two directories share a disk, so the write is refused only if both
 // directories lack room.
 func (r *Reserve) CheckWrite(use Use, dir string, size int) error {
 	if r == nil || r.measure(dir).fits(use, size) {
 		return nil
 	}
-	if data := r.Measure(); !data.fits(use, size) {
-		return data.nearlyFull(r.Node)
+	for _, data := range r.disks() {
+		if !data.fits(use, size) {
+			return data.nearlyFull(r.Node)
+		}
 	}
 	return nil
 }
@@ -108,7 +109,9 @@ func (w checkedWriter) Write(p []byte) (int, error) {
 // Reading is a measurement of a disk. The zero value is unknown.
 type Reading struct {
 	machine.Disk
-	snapshot uint64
+	snapshot  uint64
+	below     string // the directory in path.data at which the disk begins; "" for path.data itself
+	holdsRaft bool   // the disk has Raft's log or its snapshots
 }
 
 // Known is also false if the file system reports -1 free blocks.
@@ -133,7 +136,7 @@ func (d Reading) wanted() uint64 {
 func (d Reading) nearlyFull(node string) *Error {
 	size := func(bytes uint64) string { return bytesize.Rounded(int64(bytes)) }
 	return &Error{
-		Cause:  fmt.Sprintf("the disk of path.data at %s is nearly full: %s of %s is free", node, size(d.FreeBytes), size(d.Bytes)),
+		Cause:  fmt.Sprintf("%s at %s is nearly full: %s of %s is free", d.Name(), node, size(d.FreeBytes), size(d.Bytes)),
 		Remedy: fmt.Sprintf("free up space or enlarge the disk until %s is free", size(d.wanted())),
 	}
 }
@@ -143,7 +146,7 @@ func (d Reading) Warning(node string) problem.Problem {
 	switch {
 	case d.Known() && d.FreeBytes < d.wanted():
 		full := d.nearlyFull(node)
-		if !d.fits(Changes, 0) {
+		if d.holdsRaft && !d.fits(Changes, 0) {
 			full.Cause += ", so the node refuses restores, imports, call statistics, and teams' new records and large changes"
 		}
 		if !d.fits(BulkFiles, 0) {
@@ -151,7 +154,7 @@ func (d Reading) Warning(node string) problem.Problem {
 		}
 		return problem.DiskLow.At(node, full.Cause, full.Remedy)
 	case d.Known() && d.FreeInodes < min(d.Inodes/10, maxWantedInodes):
-		return problem.DiskLow.At(node, fmt.Sprintf("the disk of path.data at %s is nearly full: %d of %d inodes are free", node, d.FreeInodes, d.Inodes),
+		return problem.DiskLow.At(node, fmt.Sprintf("%s at %s is nearly full: %d of %d inodes are free", d.Name(), node, d.FreeInodes, d.Inodes),
 			"delete files that you do not need, or enlarge the disk")
 	}
 	return problem.Problem{}
