@@ -9,6 +9,7 @@ const (
 	EADDRINUSE   = syscall.EADDRINUSE
 	ECONNREFUSED = syscall.ECONNREFUSED
 	ECONNRESET   = syscall.ECONNRESET
+	EDQUOT       = syscall.EDQUOT
 	EHOSTUNREACH = syscall.EHOSTUNREACH
 	EMFILE       = syscall.EMFILE
 	ENFILE       = syscall.ENFILE

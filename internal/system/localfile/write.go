@@ -223,6 +223,8 @@ func Overwrite(path string, from io.Reader) error {
 	return notDurable(path, unsynced)
 }
 
-// IsFull reports whether a write has failed on a full disk. It compares texts, because Raft and bbolt do not wrap
-// all errors.
-func IsFull(err error) bool { return err != nil && strings.Contains(err.Error(), errno.ENOSPC.Error()) }
+// IsFull reports whether a write has failed on a full disk, or has exceeded a quota. It compares texts, because Raft
+// and bbolt do not wrap all errors.
+func IsFull(err error) bool {
+	return err != nil && (strings.Contains(err.Error(), errno.ENOSPC.Error()) || strings.Contains(err.Error(), errno.EDQUOT.Error()))
+}
