@@ -23,6 +23,8 @@ type staging struct {
 	commit  *fsm.CommitRestore
 	upload  *upload
 	budget  budget
+
+	untilDiskCheck int64 // bytes; see checkDisks
 }
 
 // stageAll stages the whole backup, in entries that are small enough not to delay others.
@@ -62,6 +64,9 @@ func withoutEffect(err error) error {
 // stage proposes one chunk.
 func (st *staging) stage(ctx context.Context, c chunk) error {
 	if err := st.checkRoom(ctx, c.footprint); err != nil {
+		return err
+	}
+	if err := st.checkDisks(ctx, c); err != nil {
 		return err
 	}
 	if err := st.checkLargeEntry(ctx, c); err != nil {

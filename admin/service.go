@@ -151,6 +151,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		},
 		topicFiles:        func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(s.verifyFiles(ctx)) },
 		topicConfirmTime:  fanout.Handler(s.confirmTime),
+		topicDisk:         fanout.Handler(s.diskFor),
 		topicRoom:         fanout.Handler(s.roomFor),
 		topicCertificates: func(context.Context, []byte) ([]byte, error) { return json.Marshal(s.certificates()) },
 	}
