@@ -36,6 +36,7 @@ func (s *survey) notePoll(id string, began time.Duration, status Status, err err
 	lags = lags || began < slowness.LagAfter+s.c.timing.Survey
 	s.judge.Add(id, slowness.Poll{
 		At: now, Took: now - began, Busy: s.c.lateness() + status.Lateness, Failed: err != nil, Lags: lags, Disk: status.Disk, Fault: status.Fault,
+		DiskStalled: status.DiskStalled > 0,
 	})
 }
 

@@ -33,6 +33,8 @@ type Poll struct {
 	Lags   bool
 	Disk   Disk
 	Fault  problem.Problem // what the member has found wrong with itself
+	// DiskStalled is set while the member's disk takes no entries. A full disk still takes small writes quickly.
+	DiskStalled bool
 }
 
 // history has a member's polls within the window.
@@ -50,7 +52,9 @@ func (h *history) add(p Poll) {
 		h.missed, h.keptUp = h.missed+1, 0
 	} else {
 		h.missed, h.latest = 0, p
-		if !p.Lags || h.keptUp > 0 && (p.Busy > 0 || p.Disk.Unsteady()) {
+		if p.DiskStalled {
+			h.keptUp = 0 // as after an outage, the member has to catch up once its disk has room
+		} else if !p.Lags || (h.keptUp > 0 && (p.Busy > 0 || p.Disk.Unsteady())) {
 			h.keptUp = p.At
 		}
 	}

@@ -95,6 +95,7 @@ func TestTheRightMemberIsNamedSoonAndSteadily(t *testing.T) {
 		"a lagging member":              {faults{"b": lags}, "b:node_slow"},
 		"all members lag":               {faults{"bcxyz": lags}, ""},
 		"catching up after an outage":   {faults{"b": func(p *Poll, n int) { lags(p, n); during(4, 1000, timesOut)(p, n) }}, ""},
+		"a full disk, and catching up":  {faults{"x": func(p *Poll, n int) { p.Lags, p.DiskStalled = true, n < 60 }}, ""},
 		"a late response now and again": {faults{"b": during(1, 21, lossy)}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
