@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"jeton/cluster/internal/rafterr"
 	"jeton/internal/diskspace"
 )
 
@@ -64,8 +65,14 @@ func (c *Cluster) SnapshotOverdue() bool { return c.fsm.Overdue() }
 // takeSnapshots writes a snapshot whenever one is due.
 func (c *Cluster) takeSnapshots() {
 	c.compact() // an earlier release, or a crash after a snapshot, may have left a long log
-	for pause := time.Duration(0); c.waitUntilSnapshotDue(); sleep(c.ctx, pause) {
-		if c.snapshot(c.ctx) == nil {
+	// A failed snapshot is retried even if it is no longer due, because only a success ends the warning about it.
+	var failure error
+	for pause := time.Duration(0); c.ctx.Err() == nil && (failure != nil || c.waitUntilSnapshotDue()); sleep(c.ctx, pause) {
+		err := c.snapshot(c.ctx)
+		if failure = err; err != nil && (c.ctx.Err() != nil || rafterr.PostponesSnapshot(err.Error())) {
+			failure = nil
+		}
+		if c.cfg.Disk.NoteSnapshot(failure); err == nil {
 			pause = 0
 		} else { // Raft logs why it failed
 			pause = min(pause+c.timing.SnapshotInterval, maxSnapshotPause*c.timing.SnapshotInterval)

@@ -11,7 +11,8 @@ import (
 // report is what this node tells the others about itself.
 func (n *Node) report() admin.NodeReport {
 	damage, secondCluster := n.integrityProblem(), problem.Problem{}
-	warnings := []problem.Problem{n.clock.Hold(n.Name()), n.bootstrapLeftOn(), n.diskSpace().Warning(n.Name()), n.memoryWarning(), n.backupSizeWarning(), n.backups.warning(), n.repairWarning(), n.latenessWarning(), n.levelWarning()}
+	warnings := []problem.Problem{n.clock.Hold(n.Name()), n.bootstrapLeftOn(), n.diskSpace().Warning(n.Name()), n.backups.warning(), n.repairWarning(), n.latenessWarning(), n.levelWarning()}
+	warnings = append(warnings, n.reserve.SnapshotWarning(), n.memoryWarning(), n.backupSizeWarning())
 	// A node that bootstraps again is alone. A larger cluster stays green, so that an
 	// unauthenticated client cannot hold up a rolling restart.
 	if len(n.adapter.Members()) == 1 {

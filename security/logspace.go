@@ -1,6 +1,7 @@
 package security
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"sync"
@@ -16,6 +17,8 @@ import (
 const (
 	// largeEntry is the size above which a team's log entry counts as large, in bytes.
 	largeEntry = 8000
+	// tinyCommand is the size up to which a command takes about as much of the log as a login does, in bytes.
+	tinyCommand = 1000
 	// maxUrgentService is the size up to which a service can always be narrowed, in bytes. Each edit logs the whole
 	// service, so a team could fill the log by narrowing a larger service one path at a time.
 	maxUrgentService = 64_000
@@ -102,9 +105,22 @@ func (l *logSpace) check(c fsm.Command, change budget.Change, large bool) error 
 		return l.disk.Check(diskspace.Changes)
 	}
 	if storedByTeam(c, change) {
-		return l.checkCreation(c)
+		return cmp.Or(l.checkCreation(c), l.checkEdit(c, change))
 	}
 	return nil
+}
+
+// checkEdit refuses a team's edit while a nearly full disk cannot reuse its log's space, unless the edit ends access.
+// A reduction that ends nothing may be the retry of a revocation, so it passes if it is tiny.
+func (l *logSpace) checkEdit(c fsm.Command, change budget.Change) error {
+	refusal := l.disk.CheckEdit()
+	if refusal == nil || change.Narrows {
+		return nil
+	}
+	if text, err := json.Marshal(c); err == nil && change.Reduces && len(text) <= tinyCommand {
+		return nil
+	}
+	return refusal
 }
 
 // checkCreation refuses a command that adds a record to a nearly full disk.

@@ -1,13 +1,14 @@
 package raftstore
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
+
+	"jeton/cluster/internal/rafterr"
 )
 
 // Machine is what the log is applied to.
@@ -87,8 +88,6 @@ func (f *FSM) Batched() uint64 {
 	return f.batched.Load() - saved
 }
 
-var errOvertaken = errors.New("the leader has sent a newer snapshot meanwhile")
-
 // Snapshot implements raft.FSM.
 func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.failed.Load(); err != nil {
@@ -99,7 +98,7 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 		// hashicorp/raft v1.7.3 takes the snapshot that ends last for the latest. It would then
 		// vote as if it lacked the entries of the one that it has received meanwhile.
 		if f.restores.Load() != restores {
-			return errOvertaken
+			return rafterr.ErrOvertaken
 		}
 		f.saved.Store(batched)
 		f.bytes.saved.Store(bytes)

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"jeton/cluster/internal/rafterr"
 	"jeton/internal/system/logthrottle"
 )
 
@@ -57,7 +58,7 @@ func (l *Logger) Log(level hclog.Level, msg string, args ...any) {
 			readable[i] = l.names(fmt.Sprint(arg))
 		}
 	}
-	if level < hclog.Error || l.quiet() || aboutPeers(args) || postponesSnapshot(args) || aboutCatchingUp(msg, fmt.Sprint(args...)) {
+	if level < hclog.Error || l.quiet() || aboutPeers(args) || rafterr.PostponesSnapshot(fmt.Sprint(args...)) || aboutCatchingUp(msg, fmt.Sprint(args...)) {
 		l.log.Log(context.Background(), min(levels[level], slog.LevelDebug), msg, readable...)
 		return
 	}
@@ -79,15 +80,6 @@ func aboutPeers(args []any) bool {
 		}
 	}
 	return false
-}
-
-// postponesSnapshot reports whether a line is about a snapshot that is not needed, or not possible
-// yet. It compares texts, because Raft does not wrap these errors.
-func postponesSnapshot(args []any) bool {
-	text := fmt.Sprint(args...)
-	return strings.Contains(text, errOvertaken.Error()) ||
-		strings.Contains(text, raft.ErrNothingNewToSnapshot.Error()) ||
-		strings.Contains(text, "cannot take snapshot now")
 }
 
 // aboutCatchingUp reports whether a line only says that a follower needs a snapshot, because the leader has compacted

@@ -50,6 +50,7 @@ type Reserve struct {
 	Machine machine.Machine
 
 	snapshot atomic.Uint64
+	failed   atomic.Pointer[failures] // nil unless the latest snapshot has failed
 }
 
 // SetSnapshot records the size of the newest snapshot, on which the reserve depends.

@@ -133,6 +133,8 @@ var (
 	LevelLimited = Kind{"level_limited", Warning, "NODE has node.max_feature_level set"}
 	ClientSecret = Kind{"sso_client_secret", Warning, "the client secret at NODE seems wrong"}
 
+	SnapshotsFail = Kind{"snapshots_fail", Warning, "snapshots fail at NODE"}
+
 	FilesDiffer     = Kind{"files_differ", Warning, "the nodes' files differ"}
 	FileUnreadable  = Kind{"file_unreadable", Warning, "NODE cannot read one of its files"}
 	FilesPartial    = Kind{"files_partial", Notice, "only some nodes have a file entry"}

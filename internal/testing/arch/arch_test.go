@@ -325,16 +325,20 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster",
-		ours:    []string{"internal/slowness", "internal/diskspace", "internal/system/dnscache", "internal/integrity", "internal/system/longlock", "cluster/peer", "cluster/formation", "cluster/raftstore", "cluster/internal/raftshim", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
+		ours:    []string{"internal/slowness", "internal/diskspace", "internal/system/dnscache", "internal/integrity", "internal/system/longlock", "cluster/peer", "cluster/formation", "cluster/raftstore", "cluster/internal/rafterr", "cluster/internal/raftshim", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-autopilot", "golang.org/x/sys"},
 	},
 	{
 		pkg:     "cluster/raftstore",
-		ours:    []string{"cluster/raftstore/internal/boltfile", "cluster/internal/raftkey", "internal/integrity", "cluster/peer", "internal/system/errno", "internal/system/localfile", "internal/system/logthrottle", "internal/system/longlock"},
+		ours:    []string{"cluster/raftstore/internal/boltfile", "cluster/internal/rafterr", "cluster/internal/raftkey", "internal/integrity", "cluster/peer", "internal/system/errno", "internal/system/localfile", "internal/system/logthrottle", "internal/system/longlock"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt", "github.com/hashicorp/go-hclog", "github.com/hashicorp/go-msgpack/v2", "golang.org/x/sys"},
 	},
 	{
 		pkg: "cluster/raftstore/internal/boltfile",
+	},
+	{
+		pkg:     "cluster/internal/rafterr",
+		foreign: []string{"github.com/hashicorp/raft"},
 	},
 	{
 		pkg: "cluster/internal/raftkey",
