@@ -194,7 +194,7 @@ func (o *oauthServer) issue(ctx context.Context, client fsm.Client, owner Identi
 func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Identity, kept fsm.Owner, refreshable bool, once *fsm.UsedJWT, minLife time.Duration) (IssuedToken, error) {
 	ctx, cancel := o.replica.WhileConfirmed(ctx) // in an outage, the caller keeps its last access token instead
 	defer cancel()
-	if err := o.checkOwner(ctx, kept); err != nil {
+	if err := o.checkOwner(ctx, kept, owner); err != nil {
 		return IssuedToken{}, err
 	}
 	pair, life := token.NewPair(o.now()), max(o.settings.Timeout, minLife)
@@ -265,13 +265,15 @@ func (o *oauthServer) hasFewerTokens(state *fsm.State, owner fsm.Owner, limit in
 	return tokens < limit || owner.Realm == realmServiceAccount.Name && tokens-o.directory.lapsedTokens(state).Tokens(owner.Username) < limit
 }
 
-// checkOwner refuses a token above the limit of its owner, or of the owner's namespace.
-func (o *oauthServer) checkOwner(ctx context.Context, owner fsm.Owner) error {
+// checkOwner refuses a token above the limit of its owner, or of the owner's namespace. The refusal
+// names only accounts that who, the owner's identity, may see.
+func (o *oauthServer) checkOwner(ctx context.Context, owner fsm.Owner, who Identity) error {
 	var full error
+	visible := func(principal string) bool { return who.MayOn(account.ActionGetServiceAccounts, principal) }
 	return o.checkRoom(ctx, owner,
 		func(state *fsm.State) bool {
 			if owner.Realm == realmServiceAccount.Name {
-				full = o.directory.budgets(state).CheckLogin(state, owner.Username, func() budget.Lapsed { return o.directory.lapsedTokens(state) })
+				full = o.directory.budgets(state).CheckLogin(state, owner.Username, func() budget.Lapsed { return o.directory.lapsedTokens(state) }, visible)
 			}
 			return full == nil && o.hasFewerTokens(state, owner, o.limit)
 		},

@@ -48,7 +48,7 @@ func (o *oauthServer) grantRefresh(ctx context.Context, who Identity, r TokenReq
 	client := clientOf(who)
 	// The limit is the reason only if nothing else refuses the refresh.
 	if old.Refreshed == 0 && old.RefreshInvalidatedBy == "" && old.Client == client && old.Until > o.now().UnixMilli() {
-		if err := o.checkOwner(ctx, old.Owner); err != nil {
+		if err := o.checkOwner(ctx, old.Owner, narrow); err != nil {
 			return IssuedToken{}, err
 		}
 	}

@@ -101,26 +101,52 @@ func LoginLimit(budget int64) int64 { return max(budget/4, 1<<20) }
 // HasSpareLogins reports whether the account's budget uses less than half of its limit for OAuth tokens.
 func (t *Table) HasSpareLogins(state *fsm.State, principal string, lapsed func() Lapsed) bool {
 	stored, enforced := clustersettings.BudgetOf(state)
-	return !enforced || t.loginsBelow(state, t.Of(principal), LoginLimit(stored)/2, lapsed)
+	half := LoginLimit(stored) / 2
+	return !enforced || t.loginsAgainst(state, t.Of(principal), half, lapsed) < half
 }
 
-// loginsBelow reports whether the budget's OAuth tokens take fewer bytes than the limit. It calls lapsed only if
-// they seem to have reached it.
-func (t *Table) loginsBelow(state *fsm.State, b Budget, limit int64, lapsed func() Lapsed) bool {
-	if state.Usage(fsm.UsageOfLogins, b.prefix) < limit {
-		return true
+// loginsAgainst returns the bytes of the budget's logins, to be compared with the limit. A result below the limit
+// may be too high, because loginsAgainst calls lapsed only if the logins seem to have reached the limit.
+func (t *Table) loginsAgainst(state *fsm.State, b Budget, limit int64, lapsed func() Lapsed) int64 {
+	if all := state.Usage(fsm.UsageOfLogins, b.prefix); all < limit {
+		return all
 	}
 	used := t.usage(state, b, fsm.UsageOfLogins)
-	return used < limit || used-lapsed().bytes[b] < limit
+	if used < limit {
+		return used
+	}
+	return used - lapsed().bytes[b]
 }
 
+// Beyond the limit of logins, small accounts share a reserve, so that one account that logs in for every request
+// cannot lock out its team. Both constants divide the limit.
+const smallAccountDivisor, reserveDivisor = 64, 4
+
 // CheckLogin returns an error, in words for the team, if the account's budget has no room for another OAuth token.
-func (t *Table) CheckLogin(state *fsm.State, principal string, lapsed func() Lapsed) error {
+// The error names the budget's largest account only if that is the principal, or is visible.
+func (t *Table) CheckLogin(state *fsm.State, principal string, lapsed func() Lapsed, visible func(account string) bool) error {
 	stored, enforced := clustersettings.BudgetOf(state)
-	b, limit := t.Of(principal), LoginLimit(stored)
-	if !enforced || t.loginsBelow(state, b, limit, lapsed) {
+	if !enforced {
 		return nil
 	}
-	return fmt.Errorf("the access tokens and used JWTs of %s take %s, the limit: let clients reuse each access token until it expires, "+
-		"or ask an administrator to raise the cluster setting [namespace.budget]", b.subject(), bytesize.Rounded(limit))
+	b, limit := t.Of(principal), LoginLimit(stored)
+	used := t.loginsAgainst(state, b, limit, lapsed)
+	if used < limit {
+		return nil
+	}
+	l := lapsed()
+	own, small := l.loginsOf(state, principal), limit/smallAccountDivisor
+	why := fmt.Sprintf("only accounts with less than %s may log in, while [%s] has %s", bytesize.Rounded(small), principal, bytesize.Rounded(own.bytes))
+	if own.bytes < small {
+		if used < limit+limit/reserveDivisor {
+			return nil
+		}
+		why = "the reserve for small accounts is used up too"
+	}
+	whose := "`jeton budget` shows the team its largest account"
+	if largest := own.orLarger(l.loginsOf(state, l.largest[b].account)); largest.account == principal || visible(largest.account) {
+		whose = largest.asLargest()
+	}
+	return fmt.Errorf("the access tokens and used JWTs of %s have reached their limit of %s, and %s; %s; %s, "+
+		"or ask an administrator to raise the cluster setting [namespace.budget]", b.subject(), bytesize.Rounded(limit), why, whose, loginRemedy)
 }

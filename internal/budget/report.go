@@ -28,13 +28,16 @@ type Report struct {
 
 // Usage is the usage of one Budget.
 type Usage struct {
-	Name     string            `json:"name"`
-	Bytes    int64             `json:"stored_in_bytes"`
-	Kinds    map[string]int64  `json:"kinds_in_bytes"`
-	Largest  string            `json:"largest_kind,omitempty"` // "" if nothing is stored
-	Logins   int64             `json:"logins_in_bytes"`
-	Warnings []string          `json:"warnings,omitempty"`
-	Problems []problem.Problem `json:"-"` // the Warnings with their codes
+	Name    string           `json:"name"`
+	Bytes   int64            `json:"stored_in_bytes"`
+	Kinds   map[string]int64 `json:"kinds_in_bytes"`
+	Largest string           `json:"largest_kind,omitempty"` // "" if nothing is stored
+	Logins  int64            `json:"logins_in_bytes"`
+	// LargestLoginAccount has the most of the Logins. It is "" if there are none, or if the account is not visible.
+	LargestLoginAccount string            `json:"largest_login_account,omitempty"`
+	LargestLoginBytes   int64             `json:"largest_login_account_in_bytes,omitempty"`
+	Warnings            []string          `json:"warnings,omitempty"`
+	Problems            []problem.Problem `json:"-"` // the Warnings with their codes
 }
 
 func (u *Usage) add(kind string, bytes int64) {
@@ -56,7 +59,7 @@ func (u *Usage) remedy() string {
 
 // Report lists the budgets that have a visible owner.
 func (t *Table) Report(state *fsm.State, lapsed Lapsed, visible func(owner string) bool) Report {
-	usages, shown := map[Budget]*Usage{}, map[Budget]bool{}
+	usages, shown, largest := map[Budget]*Usage{}, map[Budget]bool{}, map[Budget]accountLogins{}
 	for kind := range fsm.UsageOfLogins + 1 {
 		for owner, bytes := range state.Owners(kind, "") {
 			b := t.Of(owner)
@@ -65,6 +68,7 @@ func (t *Table) Report(state *fsm.State, lapsed Lapsed, visible func(owner strin
 			}
 			if kind == fsm.UsageOfLogins {
 				usages[b].Logins += bytes
+				largest[b] = largest[b].orLarger(lapsed.deductFrom(owner, bytes))
 			} else {
 				usages[b].add(kindNames[kind], bytes)
 			}
@@ -77,6 +81,9 @@ func (t *Table) Report(state *fsm.State, lapsed Lapsed, visible func(owner strin
 	for b, u := range usages {
 		if shown[b] {
 			u.Logins = max(0, u.Logins-lapsed.bytes[b])
+			if a := largest[b]; a.bytes > 0 && visible(a.account) {
+				u.LargestLoginAccount, u.LargestLoginBytes = a.account, a.bytes
+			}
 			u.Problems = r.warnings(b, u)
 			u.Warnings = problem.Sentences(u.Problems)
 			r.Namespaces = append(r.Namespaces, *u)
@@ -116,7 +123,10 @@ func (r Report) warnings(b Budget, u *Usage) (warnings []problem.Problem) {
 	}
 	if percent := 100 * u.Logins / r.LoginLimit; percent >= warnAt {
 		cause := fmt.Sprintf("the access tokens of %s take %d%% of their limit of %s", b.subject(), percent, bytesize.Rounded(r.LoginLimit))
-		warnings = append(warnings, problem.BudgetLow.New(cause, "beyond it, logins "+refused+": let clients reuse their access tokens"+orRaise))
+		if u.LargestLoginAccount != "" {
+			cause += ", and " + accountLogins{u.LargestLoginAccount, u.LargestLoginBytes}.asLargest()
+		}
+		warnings = append(warnings, problem.BudgetLow.New(cause, "beyond it, the logins of all but small accounts "+refused+": "+loginRemedy+orRaise))
 	}
 	return warnings
 }
