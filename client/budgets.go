@@ -22,6 +22,11 @@ type BudgetUsage struct {
 	Largest  string           `json:"largest_kind,omitempty"`
 	Logins   int64            `json:"logins_in_bytes"`
 	Warnings []string         `json:"warnings,omitempty"` // from 80 % of a limit
+
+	// LargestLoginAccount has the most of the Logins, namely LargestLoginBytes. It is empty if there are no logins,
+	// if the caller may not see that account, or if the node runs 0.8.0 or earlier.
+	LargestLoginAccount string `json:"largest_login_account,omitempty"`
+	LargestLoginBytes   int64  `json:"largest_login_account_in_bytes,omitempty"`
 }
 
 func (b *Budgets) complete() bool { return b.Budget > 0 && b.LoginLimit > 0 }

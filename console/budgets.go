@@ -1,6 +1,9 @@
 package console
 
 import (
+	"cmp"
+	"slices"
+
 	"jeton/internal/budget"
 	"jeton/internal/text/bytesize"
 )
@@ -16,20 +19,20 @@ type budgetTable struct {
 }
 
 type budgetRow struct {
-	Name, Stored, Largest string
-	Percent               int64
+	Name, Stored, Largest, LargestLoginAccount string
+	Percent, LoginPercent                      int64
 }
 
+func (r budgetRow) fullness() int64 { return max(r.Percent, r.LoginPercent) }
+
 func budgetTableOf(report budget.Report) budgetTable {
-	table := budgetTable{Budget: bytesize.Rounded(report.Budget)}
+	var rows []budgetRow
 	for _, u := range report.Namespaces {
-		switch percent := 100 * u.Bytes / report.Budget; {
-		case percent == 0:
-		case len(table.Rows) == maxBudgetRows:
-			table.More = true
-		default:
-			table.Rows = append(table.Rows, budgetRow{u.Name, bytesize.Rounded(u.Bytes), u.Largest, percent})
+		row := budgetRow{u.Name, bytesize.Rounded(u.Bytes), u.Largest, u.LargestLoginAccount, 100 * u.Bytes / report.Budget, 100 * u.Logins / report.LoginLimit}
+		if row.fullness() > 0 {
+			rows = append(rows, row)
 		}
 	}
-	return table
+	slices.SortStableFunc(rows, func(a, b budgetRow) int { return cmp.Compare(b.fullness(), a.fullness()) })
+	return budgetTable{Rows: rows[:min(len(rows), maxBudgetRows)], Budget: bytesize.Rounded(report.Budget), More: len(rows) > maxBudgetRows}
 }

@@ -15,7 +15,7 @@ components:
       required: [budget_in_bytes, login_limit_in_bytes, enforced, namespaces]
       properties:
         budget_in_bytes: {type: integer, format: int64, description: The setting `namespace.budget`.}
-        login_limit_in_bytes: {type: integer, format: int64, description: What the access tokens and used JWTs of a namespace may take.}
+        login_limit_in_bytes: {type: integer, format: int64, description: What the access tokens and used JWTs of a namespace may take. Small accounts may pass it by a quarter.}
         enforced: {type: boolean, description: False in an upgraded cluster until the setting is set.}
         namespaces:
           type: array
@@ -32,4 +32,6 @@ components:
                 additionalProperties: {type: integer, format: int64}
               largest_kind: {type: string}
               logins_in_bytes: {type: integer, format: int64}
+              largest_login_account: {type: string, description: "The account with the most of `logins_in_bytes`. Absent if the caller may not see it."}
+              largest_login_account_in_bytes: {type: integer, format: int64, description: That account's part of `logins_in_bytes`.}
               warnings: {type: array, items: {type: string}, description: "Sentences for people, from 80 % of a limit."}

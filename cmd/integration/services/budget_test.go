@@ -1,6 +1,7 @@
 package services_test
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,7 +9,9 @@ import (
 
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
 )
 
 func TestATeamSeesItsBudgetAndIsWarnedBeforeItIsRefused(t *testing.T) {
@@ -49,5 +52,30 @@ func TestATeamSeesItsBudgetAndIsWarnedBeforeItIsRefused(t *testing.T) {
 		}
 		expectWarnings(1, "apply", "-f", file, "--dry-run")
 		expectWarnings(1, "apply", "-f", file)
+	})
+}
+
+func TestBudgetAndStatusNameTheAccountThatLogsInForEveryRequest(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := commandtest.OperatorAt(t, nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{story.TokenServiceOn}}).Nodes[0])
+		admin.Must("settings", "set", "namespace.budget=4mb")
+		admin.Must("account", "create", "shop/web")
+		for _, host := range []string{"host1", "host2"} {
+			secret := story.BearerOf(t, story.Must(t, admin.Node, http.MethodPut, "/_security/service/shop/web/credential/token/"+host, ""))
+			for range 750 {
+				story.Form(t, admin.Node, "/oauth2/token", story.As("shop/web", secret), "grant_type", "client_credentials")
+			}
+		}
+		for command, want := range map[string]string{
+			"budget":         "  shop/web (",
+			"budget -o json": `"largest_login_account": "shop/web"`,
+			"status":         "[shop/web]",
+			"status -o json": `"code": "budget_low"`,
+		} {
+			if shown := admin.Must(strings.Fields(command)...); !strings.Contains(shown, want) {
+				t.Errorf("jeton %s lacks %s:\n%s", command, want, shown)
+			}
+		}
 	})
 }

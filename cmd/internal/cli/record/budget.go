@@ -20,6 +20,7 @@ func BudgetCommand(p *cli.Program) *cobra.Command {
 		Use:   "budget",
 		Short: "Show how much of its budget (quota) each namespace uses",
 		Long: `Show what each namespace has stored, and how much of the limit for access tokens it uses.
+LARGEST ACCOUNT is the account whose access tokens take the most of that limit.
 A team sees its own namespaces. The cluster setting namespace.budget sets the budget.`,
 		Args: cobra.NoArgs,
 	}
@@ -39,9 +40,13 @@ func writeBudgets(w io.Writer, c *cli.Client, b jetonclient.Budgets) error {
 	share := func(used, limit int64) string {
 		return fmt.Sprintf("%s of %s (%d%%)", bytesize.Rounded(used), bytesize.Rounded(limit), 100*used/limit)
 	}
-	t := cli.Table{Header: []string{"NAMESPACE", "STORED", "MOSTLY", "ACCESS TOKENS"}}
+	t := cli.Table{Header: []string{"NAMESPACE", "STORED", "MOSTLY", "ACCESS TOKENS", "LARGEST ACCOUNT"}}
 	for _, u := range b.Namespaces {
-		t.Rows = append(t.Rows, []string{u.Name, share(u.Stored, b.Budget), u.Largest, share(u.Logins, b.LoginLimit)})
+		account := ""
+		if u.LargestLoginAccount != "" {
+			account = fmt.Sprintf("%s (%s)", u.LargestLoginAccount, bytesize.Rounded(u.LargestLoginBytes))
+		}
+		t.Rows = append(t.Rows, []string{u.Name, share(u.Stored, b.Budget), u.Largest, share(u.Logins, b.LoginLimit), account})
 	}
 	if err := t.Write(w); err != nil {
 		return err
