@@ -22,8 +22,10 @@ const (
 	budget = 4 << 20
 	// A change that takes access away may pass the budget by an eighth.
 	mostStored = budget + budget/8
-	// The login that reaches the limit may pass it.
-	mostLogins = budget/4 + 64<<10
+	// The login that reaches a limit may pass it.
+	loginLimit, lastLogin = budget / 4, 64 << 10
+	// Small accounts may pass the limit by a quarter.
+	mostLogins = loginLimit + loginLimit/4 + lastLogin
 	// A node keeps 16 MiB of the latest log entries, whoever wrote them.
 	mostRetained = 4*budget + 16<<20
 	// Guards have a bound of their own, which does not follow the budget.

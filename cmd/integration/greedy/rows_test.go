@@ -66,7 +66,7 @@ var rows = map[string]row{
 	"GET,POST /_console/fleet":                    searches,
 
 	// OAuth.
-	"POST /oauth2/token":      {play: func(p *player) { exchangeSessions(p); logInWithSecretsAndJWTs(p) }, fresh: true},
+	"POST /oauth2/token":      {play: func(p *player) { exchangeSessions(p); logInWithSecretsAndJWTs(p); logInAsManyAccounts(p) }, fresh: true},
 	"POST /oauth2/revoke":     {play: logInAndRevoke, fresh: true},
 	"POST /oauth2/introspect": repeats(func(p *player) request { return asClient(p, url.Values{"token": {p.token}}) }),
 
