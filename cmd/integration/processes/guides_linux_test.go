@@ -93,7 +93,14 @@ var guides = []guide{
 		paste:    []string{"shop.yml"},
 		leaveOut: []string{"restored: "}, // needs a second cluster
 	},
-	{page: "operate/upgrade.md", needs: "jq"},
+	{
+		page:  "operate/upgrade.md",
+		needs: "jq",
+		setup: `echo a long passphrase >pass.txt
+			jeton service create shop/orders --rule 'incident-42: accounts=ops/repair expires=4h'
+			jeton service create shop/stock --service-url https://stock.example --tls auto --tls-host old.example`,
+		leaveOut: []string{"restored: "}, // needs an older release; see test/releases
+	},
 }
 
 func TestTheGuidesShowRealOutput(t *testing.T) {
