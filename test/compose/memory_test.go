@@ -1,7 +1,6 @@
 package compose
 
 import (
-	"context"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -77,7 +76,6 @@ func (c *limited) mustNotHaveBeenKilled() {
 // installSnapshot pauses a follower until the others have compacted their logs beyond its state.
 func (c *limited) installSnapshot(clients *outgrow.Cluster) {
 	c.t.Helper()
-	const installed = "Installed remote snapshot"
 	_, others := c.mustLead(c.nodes...)
 	follower, all := others[0], clients.URLs
 	id := c.container(follower)
@@ -86,13 +84,10 @@ func (c *limited) installSnapshot(clients *outgrow.Cluster) {
 	clients.Churn(4 * c.mib << 20 / 3) // the log keeps up to three times the state
 	clients.URLs = all
 	c.docker("unpause", id)
-	c.eventually(follower.name+" has installed a snapshot", func(context.Context) error {
-		if !strings.Contains(c.compose("logs", follower.name), installed) {
-			return fmt.Errorf("its log lacks %q", installed)
-		}
-		return nil
-	})
 	c.waitWhole()
+	if clients.Metric(slices.Index(c.nodes, follower), "raft_fsm_lastRestoreDuration") == 0 {
+		c.t.Fatalf("%s has caught up without a snapshot", follower.name)
+	}
 }
 
 // restoreElsewhere restores a backup into a new cluster with the same limits.

@@ -124,15 +124,14 @@ func (c *Cluster) MustRefuse(kinds ...Growth) {
 	}
 }
 
-// Churn replaces one service until the log has had about that many bytes, and then deletes the service.
+// Churn replaces one role until the log has had about that many bytes, and then deletes the role.
 func (c *Cluster) Churn(bytes int) {
 	c.t.Helper()
-	put, sample := Service("churn")
-	c.must(c.repeat(2, func(turn int) bool { return turn <= bytes/len(sample) }, func(turn int) error {
-		_, body := Service("churn")
-		_, err := c.send(turn, c.admin, put, body)
+	const path, size = "/_security/role/churn", 100_000
+	c.must(c.repeat(2, func(turn int) bool { return turn <= bytes/size }, func(turn int) error {
+		_, err := c.send(turn, c.admin, "PUT "+path, `{"metadata":{"note":"`+rand.Text()+strings.Repeat("x", size)+`"}}`)
 		return err
 	}))
-	_, err := c.send(0, c.admin, strings.Replace(put, "PUT", "DELETE", 1), "")
+	_, err := c.send(0, c.admin, "DELETE "+path, "")
 	c.must(err)
 }
