@@ -30,6 +30,7 @@ import (
 	"jeton/internal/clustersettings"
 	"jeton/internal/diskspace"
 	"jeton/internal/lending"
+	"jeton/internal/memory"
 	"jeton/internal/overload"
 	"jeton/internal/problem"
 	"jeton/internal/system/machine"
@@ -42,6 +43,7 @@ import (
 
 // measured returns readings in which all numbers differ.
 func measured() *metrics {
+	watch := &memory.Watch{Refuses: true, Machine: machine.Machine{MeasureMemory: func() machine.Memory { return machine.Memory{Limit: 174, High: machine.Unlimited} }}}
 	return newMetrics("1.2.3", newNodeCollector(func() reading {
 		return reading{
 			index:      101,
@@ -53,6 +55,7 @@ func measured() *metrics {
 			settings:  clustersettings.Auth{Consistency: clustersettings.Quorum, Lease: 5 * time.Second},
 			guards:    lending.Status{Sessions: []lending.Session{{HasLease: true}, {}}, Delays: 151},
 			disk:      diskspace.Reading{Disk: machine.Disk{Bytes: 172, FreeBytes: 171}},
+			memory:    watch.Measure(173),
 			lateness:  overload.Lateness{Recent: 181 * time.Millisecond, Stalled: 182 * time.Second},
 			shed:      [overload.NumClasses]uint64{183, 184, 185, 186, 187, 188},
 			open:      true,

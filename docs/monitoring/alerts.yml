@@ -503,6 +503,30 @@ groups:
             status".
           runbook_url: docs/operate/runbooks.md#jetondisklow
 
+      - alert: JetonMemoryLow
+        expr: jeton_memory_low == 1 unless jeton_memory_full == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The state may be too large to recover {{ $labels.instance }}"
+          description: >-
+            Installing a snapshot may kill the node, or a backup may not be
+            restorable. See what to give it with "jeton status".
+          runbook_url: docs/operate/runbooks.md#jetonmemorylow
+
+      - alert: JetonMemoryFull
+        expr: jeton_memory_full == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The state has filled the memory of {{ $labels.instance }}"
+          description: >-
+            The node refuses new tokens, accounts and services. See what to give
+            it with "jeton status".
+          runbook_url: docs/operate/runbooks.md#jetonmemoryfull
+
       # A restart resets the gauge after some repairs, so the rule looks back.
       - alert: JetonNodeRepaired
         expr: time() - (max_over_time(jeton_repair_timestamp_seconds[1h]) > 0) < 3600

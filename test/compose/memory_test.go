@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -90,13 +89,21 @@ func (c *limited) installSnapshot(clients *outgrow.Cluster) {
 	}
 }
 
+// restoreInPlace restores a backup beside the state from which it was made.
+func (c *limited) restoreInPlace() {
+	c.t.Helper()
+	dir := c.t.TempDir()
+	c.asElastic(dir, "backup", "save", "/work/backup")
+	c.asElastic(dir, "backup", "restore", "/work/backup")
+}
+
 // restoreElsewhere restores a backup into a new cluster with the same limits.
 func (c *limited) restoreElsewhere() {
 	dir := c.t.TempDir()
 	c.asElastic(dir, "backup", "save", "/work/backup")
 	c.t.Run("the backup fits equal nodes", func(t *testing.T) {
 		empty := startLimited(t, c.limits)
-		t.Log(strings.SplitN(empty.asElastic(dir, "backup", "restore", "/work/backup"), "\n", 2)[0])
+		empty.asElastic(dir, "backup", "restore", "/work/backup")
 		empty.mustNotHaveBeenKilled()
 	})
 }
@@ -118,6 +125,10 @@ func TestAStateOutgrowsItsMemory(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			c := startLimited(t, row.limits)
 			clients := c.clients()
+
+			// docs/operate/performance.md asks for four times the state, plus 64 MiB.
+			clients.WithTraffic(func() { clients.GrowTo(float64(row.mib-64)/4/float64(row.mib), row.kinds...) })
+			c.restoreInPlace()
 
 			clients.WithTraffic(func() { clients.GrowTo(0.315, row.kinds...) })
 			c.installSnapshot(clients)

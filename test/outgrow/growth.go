@@ -31,8 +31,7 @@ func LargeToken(namespace string) (request, body string) {
 func Import(namespace string) (request, body string) {
 	keys := make([]string, keyfile.MaxBatch)
 	for i := range keys {
-		name := rand.Text()
-		keys[i] = fmt.Sprintf(`{"account":"%s/app","name":"%s","sha256":"%x"}`, namespace, name, sha256.Sum256([]byte(name)))
+		keys[i] = fmt.Sprintf(`{"account":"%s/app","name":"%s","sha256":"%x"}`, namespace, rand.Text(), sha256.Sum256([]byte(rand.Text())))
 	}
 	return "POST /_security/service/_import", `{"keys":[` + strings.Join(keys, ",") + `]}`
 }

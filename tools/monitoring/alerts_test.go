@@ -137,6 +137,10 @@ func stories() []story {
 		{"a namespace has room", "JetonBudgetNearlyUsed", []string{`jeton_budget_used_bytes{job="jeton",budget="shop",of="stored"} 79x20`, `jeton_budget_limit_bytes{job="jeton",of="stored"} 100x20`, `jeton_budget_limit_bytes{job="jeton",of="logins"} 50x20`}, 10 * m, nil},
 
 		{"a disk fills up", "JetonDiskLow", []string{`jeton_disk_low` + node0 + ` 0x20`, `jeton_disk_low` + node1 + ` 0x3 1x20`}, 10 * m, []string{node1}},
+		{"the state passes a third of one node's memory", "JetonMemoryLow", []string{`jeton_memory_low` + node0 + ` 0x20`, `jeton_memory_low` + node1 + ` 0x3 1x20`, `jeton_memory_full` + node1 + ` 0x24`}, 10 * m, []string{node1}},
+		{"a full node has the other alert", "JetonMemoryLow", []string{`jeton_memory_low` + node0 + ` 1x20`, `jeton_memory_full` + node0 + ` 1x20`}, 10 * m, nil},
+		{"the state fills one node's memory", "JetonMemoryFull", []string{`jeton_memory_full` + node0 + ` 0x20`, `jeton_memory_full` + node1 + ` 0x3 1x20`}, 10 * m, []string{node1}},
+		{"an account was deleted at once", "JetonMemoryFull", []string{`jeton_memory_full` + node0 + ` 0x9 1 0x9`}, 10 * m, nil},
 		{"a snapshot takes room for a moment", "JetonDiskLow", []string{`jeton_disk_low` + node0 + ` 0x8 1 1 0x9`}, 10 * m, nil},
 
 		{"a node has repaired itself", "JetonNodeRepaired", []string{`jeton_repair_timestamp_seconds` + node0 + ` 0x20`, `jeton_repair_timestamp_seconds` + node1 + ` 0x5 330x20`}, 10 * m, []string{node1}},

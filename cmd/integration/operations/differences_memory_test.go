@@ -1,0 +1,195 @@
+package operations_test
+
+import (
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	system "jeton/internal/system/machine"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
+	"jeton/node"
+	"jeton/node/nodetest"
+)
+
+// crowded is a cluster whose state is mostly the tokens of bulk/keys. The test chooses the memory of node0.
+type crowded struct {
+	*world
+	n     *nodetest.Node
+	limit atomic.Int64
+}
+
+func startCrowded(t *testing.T, nodes int, refuses bool) *crowded {
+	c := new(crowded)
+	c.limit.Store(gib)
+	c.world = start(t, nodes, func(name string, o *node.Options) {
+		o.RefuseGrowth, o.Timing.SnapshotThreshold = refuses, 1
+		if name == "node0" {
+			o.Machine.MeasureMemory = func() system.Memory { return system.Memory{Limit: c.limit.Load(), High: system.Unlimited} }
+		}
+	})
+	c.n = c.Nodes[0]
+	story.AccountWithTokens(t, c.n, "bulk/keys", 2000)
+	story.Must(t, c.n, http.MethodPut, shopAccount, `{"roles":["a","b"]}`)
+	return c
+}
+
+// resize changes the limit so that the state takes that percentage of it.
+func (c *crowded) resize(percent float64) {
+	limit := int64(story.Numbers(c.t, c.n)["jeton_state_size_bytes"] * 100 / percent)
+	c.limit.Store(limit)
+	c.measures(c.n, "jeton_memory_limit_bytes", float64(limit), float64(limit))
+}
+
+func (c *crowded) refuses(method, path, body string, caller nodetest.Option) {
+	c.t.Helper()
+	wantRefusal(c.t, c.n, method, path, body, caller, "cluster_block_exception", "the memory of node0 is nearly full", "give node0 at least 256mb of memory")
+}
+
+func (c *crowded) admin() nodetest.Option { return story.As("elastic", c.Password) }
+
+func TestANodeWarnsThenRefusesUntilAnAccountIsDeleted(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := startCrowded(t, 3, true)
+		other := c.Nodes[1]
+		c.measures(c.n, "jeton_memory_low", 0, 0)
+
+		c.resize(50)
+		c.prints(other, "status", "is green", "warning: the state is large for the memory of node0", "the namespace [bulk]", "give node0 at least 256mb of memory")
+		c.logs(c.n, "installing a snapshot may kill that node")
+		c.measures(c.n, "jeton_memory_low", 1, 1)
+		c.measures(c.n, "jeton_memory_full", 0, 0)
+		story.Must(t, c.n, http.MethodPost, shopTokens+"first", "")
+
+		c.resize(68)
+		c.refuses(http.MethodPost, shopTokens+"second", "", c.admin())
+		c.prints(other, "status", "is green", "critical: the state has filled the memory of node0")
+		c.says("the console", func() string { return c.overview(other) }, "The state has filled the memory of node0")
+		c.logs(c.n, "that node refuses new tokens")
+		c.measures(c.n, "jeton_memory_full", 1, 1)
+		c.measures(other, "jeton_memory_low", 0, 0)
+		story.Must(t, other, http.MethodPost, shopTokens+"second", "") // each node decides for itself
+
+		c.command(c.n, "", "account", "delete", "bulk/keys", "--force")
+		story.Must(t, c.n, http.MethodPost, shopTokens+"third", "")
+		c.limit.Store(gib)
+		c.logs(c.n, "fits this node's memory again")
+		c.prints(other, "status -o json", `"attention": []`)
+	})
+}
+
+func TestAFullNodeRefusesGrowthAndNothingElse(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		const trustPath, rolePath = shopAccount + "/credential/trust/ci", "/_security/role/ops"
+		c := startCrowded(t, 1, true)
+		trust := func(claims string) string { return `{"issuer":"ci","claims":{"sub":"web"` + claims + `}}` }
+		longClaim := func(name string) string { return `,"` + name + `":"` + strings.Repeat("x", 1000) + `"` }
+		c.command(c.n, "", "settings", "set", "oauth.issuer=https://jeton.example")
+		story.Must(t, c.n, http.MethodPut, "/_jeton/issuer/ci", `{"url":"https://ci.example","jwks":`+string(testissuer.Offline("https://ci.example", "ES256").JWKS())+`}`)
+		story.Must(t, c.n, http.MethodPut, trustPath, trust(longClaim("a")))
+		story.Must(t, c.n, http.MethodPut, shopService, `{"allow":{"all":{"accounts":["shop/*"]}}}`)
+		story.Must(t, c.n, http.MethodPut, rolePath, `{"cluster":["all"]}`)
+		story.Must(t, c.n, http.MethodPost, shopTokens+"old", "")
+		team := story.Holder(t, c.n, "shop", `{"global":{"service_account":{"manage":{"names":["shop/*"],"roles":["a","b"]}}}}`)
+		c.resize(68)
+
+		for _, caller := range []nodetest.Option{team, c.admin()} {
+			c.refuses(http.MethodPost, shopTokens+"new", "", caller)
+			c.refuses(http.MethodPost, importPath, oneKey, caller)
+			c.refuses(http.MethodPost, importPath, strings.Replace(oneKey, "{", `{"dry_run":true,`, 1), caller)
+			c.refuses(http.MethodPut, shopAccount+"2", `{"roles":[]}`, caller)
+			c.refuses(http.MethodPut, shopAccount, `{"roles":["a","b"],"description":"longer"}`, caller)
+			c.refuses(http.MethodPut, trustPath+"2", trust(""), caller)
+			c.refuses(http.MethodPut, shopService+"2", `{}`, caller)
+			c.refuses(http.MethodPut, shopService, `{"allow":{"all":{"accounts":["shop/*","bank/*"]}}}`, caller)
+		}
+		c.refuses(http.MethodPut, rolePath+"2", `{}`, c.admin())
+		c.refuses(http.MethodPut, rolePath, `{"cluster":["all"],"run_as":["alice"]}`, c.admin())
+		plan := story.Must(t, c.n, http.MethodPost, "/_jeton/config/_check", `{"changes":[{"kind":"service","name":"shop/new","body":{}}]}`)
+		testkit.WantIn(t, plan.Body, "the memory of node0 is nearly full")
+
+		// These edits enlarge their records, but take access away.
+		story.Must(t, c.n, http.MethodPut, shopService, `{"allow":{"all":{"accounts":["shop/*"],"methods":["GET"]}}}`, team)
+		story.Must(t, c.n, http.MethodPut, shopService, `{"allow":{"all":{"accounts":["shop/*"],"methods":["GET"],"paths":["/orders"]}}}`)
+		story.Must(t, c.n, http.MethodPut, trustPath, trust(longClaim("a")+longClaim("b")), team)
+		story.Must(t, c.n, http.MethodPut, rolePath, `{"cluster":["monitor","read_security"]}`)
+		// This edit gives access, but takes no more room.
+		story.Must(t, c.n, http.MethodPut, shopService, `{"allow":{"all":{"accounts":["*/*"]}}}`, team)
+
+		c.resize(80)
+		c.refuses(http.MethodPut, trustPath, trust(longClaim("a")+longClaim("b")+longClaim("c")), team)
+		story.Must(t, c.n, http.MethodPut, trustPath, trust(longClaim("a")+longClaim("b")+longClaim("c")))
+		story.Must(t, c.n, http.MethodDelete, trustPath, "", team)
+		story.Must(t, c.n, http.MethodPost, shopTokens+"old/_rotate", "", team)
+		story.Must(t, c.n, http.MethodPut, shopAccount, `{"roles":["a","b"],"enabled":false}`, team)
+		story.Must(t, c.n, http.MethodDelete, shopTokens+"old", "", team)
+		story.Must(t, c.n, http.MethodPost, story.OAuth, story.PasswordGrant("elastic", c.Password))
+		story.Must(t, c.n, http.MethodPut, "/_security/user/shop/_password", `{"password":"another-long-password"}`)
+		story.Must(t, c.n, http.MethodPost, "/_jeton/join_token", "")
+	})
+}
+
+func TestAFullNodeCountsNewCallersTogether(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := startCrowded(t, 1, true)
+		story.Must(t, c.n, http.MethodPut, "/_jeton/service/shop/api", `{"allow":{"all":{"accounts":["shop/*"]}}}`)
+		caller := nodetest.Bearer(story.BearerOf(t, story.Must(t, c.n, http.MethodPost, shopTokens+"host", "")))
+		callers := func() string {
+			story.Must(t, c.n, http.MethodGet, "/_jeton/check/shop/api/", "", caller)
+			return story.Must(t, c.n, http.MethodGet, "/_jeton/service/shop/api/_callers", "").Body
+		}
+
+		c.resize(68)
+		if report := callers(); strings.Contains(report, "shop/web") || !strings.Contains(report, `"account":"*"`) {
+			t.Errorf("the callers are %s", report)
+		}
+		c.resize(50)
+		testkit.WantIn(t, callers(), "shop/web")
+	})
+}
+
+func TestANodeRefusesNothingIfItIsEmbeddedOrDoesNotKnowItsLimit(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		embedded := startCrowded(t, 1, false)
+		embedded.resize(90)
+		embedded.prints(embedded.n, "status", "warning: the state is large for the memory of node0")
+		story.Must(t, embedded.n, http.MethodPost, shopTokens+"new", "")
+	})
+	testkit.Virtual(t, func(t *testing.T) {
+		c := startCrowded(t, 1, true)
+		c.resize(90)
+		c.limit.Store(system.Unlimited)
+		c.measures(c.n, "jeton_memory_low", 0, 0)
+		story.Must(t, c.n, http.MethodPost, shopTokens+"new", "")
+		if limit, exists := story.Numbers(t, c.n)["jeton_memory_limit_bytes"]; exists {
+			t.Errorf("the unknown limit is reported as %v", limit)
+		}
+	})
+}
+
+func TestAStartWarnsBeforeItLoadsASnapshotThatMayNotFit(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := startCrowded(t, 1, true)
+		c.n.Stop()
+		c.limit.Store(mib)
+		c.n.Restart()
+		c.logs(c.n, "judging by the snapshot that this node is about to load, the cluster's state takes")
+	})
+}
+
+func TestTheWarningSaysIfNoNamespaceIsToBlame(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := startCrowded(t, 1, true)
+		story.Must(t, c.n, http.MethodPut, "/_security/role/large", story.RoleOfSize(900_000))
+		c.resize(50)
+		c.prints(c.n, "status", "the largest part is outside the budgets (1.7mb): built-in accounts, users, roles and SSO users")
+	})
+}

@@ -1,0 +1,100 @@
+package memory
+
+import (
+	"math"
+	"runtime/debug"
+	"strings"
+	"testing"
+
+	"jeton/internal/system/machine"
+)
+
+const mib, none = 1 << 20, machine.Unlimited
+
+// startWatch sets up the process as `jeton start` does. A goMemLimit of 0 stands for an unset GOMEMLIMIT.
+func startWatch(t *testing.T, system *machine.Memory, goMemLimit int64) *Watch {
+	limit, percent := debug.SetMemoryLimit(math.MaxInt64), debug.SetGCPercent(33)
+	t.Cleanup(func() {
+		following.Store(false)
+		dropBallast()
+		debug.SetMemoryLimit(limit)
+		debug.SetGCPercent(percent)
+	})
+	if goMemLimit == 0 {
+		FollowLimit()
+	} else {
+		debug.SetMemoryLimit(goMemLimit)
+	}
+	return &Watch{Node: "node1", Refuses: true, EntrySize: 256 << 10, Machine: machine.Machine{MeasureMemory: func() machine.Memory { return *system }}}
+}
+
+func TestTheThresholds(t *testing.T) {
+	const never = 100_000
+	for _, c := range []struct {
+		name                    string
+		limit, high, goMemLimit int64
+		low, full               int64 // the first MiB
+		remedy                  string
+	}{
+		{"a container", 256 * mib, none, 0, 86, 171, "give node1 at least 512mb of memory, or"},
+		{"the chart", 1024 * mib, none, 819 * mib, 342, 683, "at least 1.5gb of memory with GOMEMLIMIT=1228MiB, or"},
+		{"GOMEMLIMIT=off", 256 * mib, none, math.MaxInt64, 86, 171, "at least 512mb of memory, or"},
+		{"a lower GOMEMLIMIT only warns", 1024 * mib, none, 240 * mib, 101, 683, "with GOMEMLIMIT=409MiB"},
+		{"a lower memory.high only warns", 1024 * mib, 300 * mib, 0, 101, 683, "also in its cgroup's memory.high"},
+		{"a restore refuses less than a third", 128 * mib, none, 0, 34, 86, "at least 256mb"},
+		{"GOMEMLIMIT without a known limit", none, none, 240 * mib, 101, never, "with GOMEMLIMIT=409MiB"},
+		{"no limit", none, none, 0, never, never, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := startWatch(t, &machine.Memory{Limit: c.limit, High: c.high}, c.goMemLimit)
+			w.Measure(0)
+			first := func(holds func(Reading) bool) (size int64) {
+				for size < never && !holds(w.Read(size*mib)) {
+					size++
+				}
+				return size
+			}
+			if low, full := first(Reading.Low), first(Reading.Full); low != c.low || full != c.full {
+				t.Errorf("it warns from %d MiB and refuses from %d, want %d and %d", low, full, c.low, c.full)
+			}
+			if warning := w.Read(c.low * mib).Warning("").String(); !strings.Contains(warning, c.remedy) {
+				t.Errorf("the warning is %q, want %q", warning, c.remedy)
+			}
+		})
+	}
+}
+
+func TestGosLimitFollowsAResizeButDoesNotLimitConnections(t *testing.T) {
+	system := &machine.Memory{High: none}
+	w := startWatch(t, system, 0)
+	for _, step := range []struct{ limit, want int64 }{{1000 * mib, 800 * mib}, {500 * mib, 400 * mib}, {none, 400 * mib}} {
+		system.Limit = step.limit
+		w.Measure(0)
+		if got := debug.SetMemoryLimit(-1); got != step.want || Configured() != math.MaxInt64 {
+			t.Errorf("under a limit of %d, Go's is %d, want %d; connections follow %d", step.limit, got, step.want, Configured())
+		}
+	}
+}
+
+func TestAGivenGOMEMLIMITStays(t *testing.T) {
+	for _, given := range []int64{300 * mib, math.MaxInt64} {
+		startWatch(t, &machine.Memory{Limit: 1000 * mib, High: none}, given).Measure(0)
+		if got := debug.SetMemoryLimit(-1); got != given || Configured() != given {
+			t.Errorf("Go's limit is %d, and connections follow %d, want %d", got, Configured(), given)
+		}
+	}
+}
+
+func TestTheBallastGoesAtTheWarningOrUnderASmallLimit(t *testing.T) {
+	for _, c := range []struct {
+		limit, size int64
+		kept        bool
+	}{{256 * mib, 80 * mib, true}, {256 * mib, 90 * mib, false}, {128 * mib, 0, false}} {
+		w := startWatch(t, &machine.Memory{Limit: c.limit, High: none}, 0)
+		KeepBallast(48 * mib)
+		w.Measure(c.size)
+		if kept := ballast.Load() != nil; kept != c.kept {
+			t.Errorf("with a state of %d under a limit of %d, the ballast is kept: %v", c.size, c.limit, kept)
+		}
+	}
+}
