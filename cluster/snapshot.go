@@ -69,10 +69,11 @@ func (c *Cluster) takeSnapshots() {
 	var failure error
 	for pause := time.Duration(0); c.ctx.Err() == nil && (failure != nil || c.waitUntilSnapshotDue()); sleep(c.ctx, pause) {
 		err := c.snapshot(c.ctx)
-		if failure = err; err != nil && (c.ctx.Err() != nil || rafterr.PostponesSnapshot(err.Error())) {
-			failure = nil
+		if err == nil || (c.ctx.Err() == nil && !rafterr.PostponesSnapshot(err.Error())) {
+			failure = err
+			c.cfg.Disk.NoteSnapshot(err)
 		}
-		if c.cfg.Disk.NoteSnapshot(failure); err == nil {
+		if err == nil {
 			pause = 0
 		} else { // Raft logs why it failed
 			pause = min(pause+c.timing.SnapshotInterval, maxSnapshotPause*c.timing.SnapshotInterval)

@@ -135,7 +135,7 @@ func (c *ImportServiceTokens) apply(next *State) Code {
 			return code
 		}
 	}
-	next.tokens, next.imported, next.tallies = after.tokens, after.imported, after.tallies
+	next.tokens, next.imported, next.tallies, next.unbudgeted = after.tokens, after.imported, after.tallies, after.unbudgeted
 	for i := 0; c.Receipts && outcome == OK && i < len(c.Tokens); i++ {
 		sum, _ := ImportedSum(c.Tokens[i].Hash)
 		next.keepUsed(UsedJWT{Digest: receiptOf(sum), Until: forever}, c.Tokens[i].Account)

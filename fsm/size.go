@@ -3,8 +3,13 @@ package fsm
 // Size estimates how many bytes of memory a node needs for the state, without the stage of a restore. It takes constant
 // time. Apply never decides by it, so the estimate is not part of the format.
 func (s *State) Size() int64 {
-	return sumOfAll(s.tallies) + s.unbudgeted +
-		sumOfAll(s.users) + sumOfAll(s.roles) + sumOfAll(s.privileges) + sumOfAll(s.people) + sumOfAll(s.issuers) + sumOfAll(s.replacementPairs)
+	return sumOfAll(s.tallies) + undercharge*int64(s.imported.Len()+s.usedJWTs.Len()) + s.Unbudgeted()
+}
+
+// Unbudgeted returns the part of Size that belongs to no team, such as built-in accounts' tokens, users and roles.
+func (s *State) Unbudgeted() int64 {
+	return s.unbudgeted + sumOfAll(s.users) + sumOfAll(s.roles) + sumOfAll(s.privileges) + sumOfAll(s.people) +
+		sumOfAll(s.issuers) + sumOfAll(s.replacementPairs)
 }
 
 func sumOfAll[T keyed](t *tree[T]) int64 {
@@ -13,6 +18,10 @@ func sumOfAll[T keyed](t *tree[T]) int64 {
 	}
 	return t.sum
 }
+
+// undercharge is how many bytes an imported key or a receipt takes beyond its charge. Each is several small objects,
+// which fragment the heap. Charges are part of the format, so they cannot be corrected.
+const undercharge = 96
 
 // recordOverhead is for the fixed fields of a record that has no charge, in bytes.
 const recordOverhead = 512

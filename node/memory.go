@@ -49,14 +49,16 @@ func (n *Node) watchMemory() {
 			return
 		case <-time.After(min(n.opts.upkeepInterval(), memoryInterval)):
 		}
-		switch code := n.memory.Measure(n.state.Current().Size()).Warning("").Code; code {
+		state := n.state.Current()
+		r := n.memory.Measure(state.Size())
+		switch code := r.Warning("").Code; code {
 		case logged:
 		case "":
 			logged = code
 			n.log.Info("the cluster's state fits this node's memory again")
 		default:
 			logged = code
-			n.log.Warn(n.memoryWarning().String())
+			n.log.Warn(r.Warning(largestPart(state)).String())
 		}
 	}
 }
@@ -71,19 +73,17 @@ func (n *Node) memoryWarning() problem.Problem {
 
 // largestPart names the namespace that takes most of the state, unless what belongs to no namespace takes more.
 func largestPart(state *fsm.State) string {
-	namespaces, rest := map[string]int64{}, state.Size()
-	largest := ""
+	namespaces, largest := map[string]int64{}, ""
 	for kind := range fsm.UsageOfLogins + 1 {
 		for owner, bytes := range state.Owners(kind, "") {
 			namespace, _, _ := strings.Cut(owner, "/")
 			namespaces[namespace] += bytes
-			rest -= bytes
 			if namespaces[namespace] > namespaces[largest] {
 				largest = namespace
 			}
 		}
 	}
-	if rest > namespaces[largest] {
+	if rest := state.Unbudgeted(); rest > namespaces[largest] {
 		return fmt.Sprintf("outside the budgets (%s): built-in accounts, users, roles and SSO users", bytesize.Rounded(rest))
 	}
 	return fmt.Sprintf("the namespace [%s] (%s)", largest, bytesize.Rounded(namespaces[largest]))
@@ -108,6 +108,6 @@ func memoryNumbers() []nodeNumber {
 		{name: "jeton_state_size_bytes", help: "The estimated memory for the replicated state.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.memory.Size) }},
 		{name: "jeton_memory_limit_bytes", help: "The least of the machine's memory and the cgroups' hard limits. Missing while it is unknown.", kind: gauge, always: true, fromMemory: true, of: func(r reading) float64 { return float64(r.memory.Limit) }},
 		{name: "jeton_memory_low", help: "1 while the state may be too large for this node to install a snapshot, or for a restore, else 0.", kind: gauge, always: true, of: func(r reading) float64 { return oneIf(r.memory.Low() || r.memory.Size > largeState) }},
-		{name: "jeton_memory_full", help: "1 while this node refuses new records for the sake of its memory, else 0.", kind: gauge, always: true, of: func(r reading) float64 { return oneIf(r.memory.Full()) }},
+		{name: "jeton_memory_full", help: "1 while this node refuses new records because its memory is nearly full, else 0.", kind: gauge, always: true, of: func(r reading) float64 { return oneIf(r.memory.Full()) }},
 	}
 }

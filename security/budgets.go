@@ -65,14 +65,13 @@ func (d *directory) lapsedTokens(state *fsm.State) budget.Lapsed {
 // delegated returns what only a delegation lets the caller change. An administrator's change has no
 // owners, so no budget bounds it.
 func delegated(who Identity, claims ...claim) (change budget.Change) {
-	change.Reduces, change.Narrows = true, true
+	change.Reduces = true
 	for _, c := range claims {
 		if c.action == account.TokenAction("", account.ActionRotateServiceToken) && !c.enrolls {
 			continue // a leaked token must always be replaceable, and rotations add at most two names to it
 		}
 		if !who.May(c.action) && who.MayOn(c.action, "") && len(c.accounts) > 0 {
 			change.Owners, change.Reduces = append(change.Owners, c.accounts...), change.Reduces && (c.reduces || c.enrolls)
-			change.Narrows = change.Narrows && c.narrows
 		}
 	}
 	return change

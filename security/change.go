@@ -125,8 +125,6 @@ func (c *change) put(ctx context.Context) (created bool, err error) {
 		judged, asSeen := wants, cmp.Or(fsm.Condition(known.ETag), fsm.IfAbsent)
 		if there && c.reduces(known.Settings) {
 			judged = wants.reduced()
-			undo := change{kind: c.kind, settings: known.Settings}
-			judged.narrows = !undo.reduces(c.settings)
 		} else if !c.kind.HasAdminOnly() {
 			return c.make(ctx, wants, store.put)
 		}

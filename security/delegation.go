@@ -60,7 +60,6 @@ type claim struct {
 	accounts []string
 	roles    []string // that the action gives to the accounts, or narrows their new credential to
 	reduces  bool     // the change is a reduction, so it gives nothing
-	narrows  bool     // the reduction does take something away
 	enrolls  bool     // the change is a rotation that stores an enrollment string
 	reserved string   // the fields that the change sets although no delegation covers them
 }
@@ -68,7 +67,7 @@ type claim struct {
 func (c claim) reduced() claim { return claim{action: c.action, accounts: c.accounts, reduces: true} }
 
 func (c claim) equal(other claim) bool {
-	return c.action == other.action && c.reduces == other.reduces && c.narrows == other.narrows && c.enrolls == other.enrolls && c.reserved == other.reserved && slices.Equal(c.accounts, other.accounts) && slices.Equal(c.roles, other.roles)
+	return c.action == other.action && c.reduces == other.reduces && c.enrolls == other.enrolls && c.reserved == other.reserved && slices.Equal(c.accounts, other.accounts) && slices.Equal(c.roles, other.roles)
 }
 
 // rolesGiven returns the roles that somebody gets through the account if the claim is granted.

@@ -17,23 +17,30 @@ import (
 // taking access away. Like logSpace, it lists what it refuses, so that no new kind of login or revocation is refused by mistake.
 func checkGrowth(watch *memory.Watch, before *fsm.State, c fsm.Command, change budget.Change) error {
 	reading := watch.Read(before.Size())
-	if !reading.Full() || !canWait(c) {
+	if !reading.Full() || !canWait(before, c) {
 		return nil
 	}
 	after, _ := before.Try(c)
-	bounded := change.Owners != nil && reading.Overfull()
-	if after.Size() <= before.Size() || (!bounded && reducesAccess(before, after, c)) {
+	switch {
+	case after.Size() <= before.Size():
 		return nil
+	case !reducesAccess(before, after, c):
+		return reading.Refusal("delete what is no longer needed")
+	case change.Owners != nil && reading.Overfull():
+		return reading.Refusal("to take access away, remove a rule, delete the trust or disable the account, which always works")
 	}
-	return &memory.Error{Reading: reading}
+	return nil
 }
 
-func canWait(c fsm.Command) bool {
+func canWait(state *fsm.State, c fsm.Command) bool {
 	switch c := c.(type) {
 	case *fsm.CreateServiceToken, *fsm.ImportServiceTokens, *fsm.PutServiceAccount, *fsm.PutTrust, *fsm.PutRole:
 		return true
 	case *fsm.PutRecord:
 		return c.Record.Kind == fsm.ServiceKind
+	case *fsm.RotateServiceToken: // a token's first enrollment string is larger than the token
+		_, enrolled := state.EnrollmentString(c.Account, c.Name)
+		return c.Enrollment != nil && !enrolled
 	}
 	return false
 }
@@ -65,9 +72,22 @@ func mayNarrowRole(previous, next *fsm.Role) bool {
 	a, errBefore := account.ParseDescriptor(nil, previous.Descriptor)
 	b, errAfter := account.ParseDescriptor(nil, next.Descriptor)
 	return errBefore != nil || errAfter != nil ||
-		!reduction.Within(a.Cluster, b.Cluster) || !reduction.Within(a.RunAs, b.RunAs) || !reflect.DeepEqual(a.Global, b.Global) ||
+		!reduction.Within(a.Cluster, b.Cluster) || !reduction.Within(a.RunAs, b.RunAs) || losesPattern(a.Global, b.Global) ||
 		losesEntry(a.Indices, b.Indices) || losesEntry(a.Applications, b.Applications) ||
 		losesEntry(a.RemoteIndices, b.RemoteIndices) || losesEntry(a.RemoteCluster, b.RemoteCluster)
+}
+
+func losesPattern(before, after account.Global) bool {
+	for category, operations := range before {
+		for operation, objects := range operations {
+			for object, patterns := range objects {
+				if !reduction.Within(patterns, after[category][operation][object]) {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // losesEntry compares by position, so that its cost is linear.

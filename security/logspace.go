@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
 	"sync"
 
 	"golang.org/x/sync/semaphore"
@@ -60,13 +61,13 @@ func storedByTeam(c fsm.Command, change budget.Change) bool {
 	return false
 }
 
-// endsAccess reports whether a reduction disables an account or shortens a service. A reduction may also change
-// nothing, and a team could repeat such a change forever.
+// endsAccess reports whether a reduction disables an account, removes one of its roles, or shortens a service. A
+// reduction may also change nothing, and a team could repeat such a change forever.
 func endsAccess(state *fsm.State, c fsm.Command) bool {
 	switch c := c.(type) {
 	case *fsm.PutServiceAccount:
 		known, exists := state.ServiceAccount(c.Account.Name)
-		return exists && !known.Disabled && c.Account.Disabled
+		return exists && ((!known.Disabled && c.Account.Disabled) || len(c.Account.Roles) < len(known.Roles))
 	case *fsm.PutRecord:
 		known, exists := state.Record(c.Record.Kind, c.Record.Name)
 		return exists && len(c.Record.Fields.JSON) < min(len(known.Fields.JSON), maxUrgentService)
@@ -111,16 +112,27 @@ func (l *logSpace) check(c fsm.Command, change budget.Change, large bool) error 
 }
 
 // checkEdit refuses a team's edit while a nearly full disk cannot reuse its log's space, unless the edit ends access.
-// A reduction that ends nothing may be the retry of a revocation, so it passes if it is tiny.
+// A team could repeat any other reduction almost forever, for example by shortening an outage time, so such a reduction
+// passes only if it is tiny. So does the retry of a role's removal, which no longer reduces anything.
 func (l *logSpace) checkEdit(c fsm.Command, change budget.Change) error {
-	refusal := l.disk.CheckEdit()
-	if refusal == nil || change.Narrows {
+	refusal, state := l.disk.CheckEdit(), l.state.Current()
+	if refusal == nil || (change.Reduces && endsAccess(state, c)) {
 		return nil
 	}
-	if text, err := json.Marshal(c); err == nil && change.Reduces && len(text) <= tinyCommand {
+	if text, err := json.Marshal(c); err == nil && len(text) <= tinyCommand && (change.Reduces || keepsAccess(state, c)) {
 		return nil
 	}
 	return refusal
+}
+
+// keepsAccess reports whether the command leaves an account's roles and its state as they are.
+func keepsAccess(state *fsm.State, c fsm.Command) bool {
+	put, isAccount := c.(*fsm.PutServiceAccount)
+	if !isAccount {
+		return false
+	}
+	known, exists := state.ServiceAccount(put.Account.Name)
+	return exists && known.Disabled == put.Account.Disabled && slices.Equal(known.Roles, put.Account.Roles)
 }
 
 // checkCreation refuses a command that adds a record to a nearly full disk.

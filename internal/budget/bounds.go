@@ -15,8 +15,6 @@ type Change struct {
 	// Reduces is set if it only takes access away. That can add bytes, as a further claim of a trust does,
 	// so such a change may pass the budget by an eighth.
 	Reduces bool
-	// Narrows is set for a reduction that does take some access away, and so cannot be repeated forever.
-	Narrows bool
 }
 
 // maxGrowth is more than one log entry can add to the stored bytes.

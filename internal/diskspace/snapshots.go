@@ -44,7 +44,7 @@ func (r *Reserve) CheckEdit() error {
 		return nil
 	}
 	full := d.nearlyFull(r.Node)
-	full.Cause += ", and its snapshots fail, so a team's edit passes only if it does nothing but take access away"
+	full.Cause += ", and its snapshots fail, so a team can only delete records, remove rules and roles, and disable accounts"
 	return full
 }
 

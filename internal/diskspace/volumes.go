@@ -29,7 +29,7 @@ func (r *Reserve) disks() []Reading {
 }
 
 // alike reports whether two measurements can be of one disk, which may have been written to between them. Device
-// numbers cannot tell, because a project quota divides a device, and btrfs gives one disk several numbers. Taking
+// numbers cannot decide that, because a project quota divides a device, and btrfs gives one disk several numbers. Taking
 // two disks for one changes only the name in a message, because both are equally full.
 func alike(a, b machine.Disk) bool {
 	const bytes, inodes = 1 << 20, 8

@@ -4,12 +4,9 @@
 package memory
 
 import (
-	"fmt"
 	"sync/atomic"
 
-	"jeton/internal/problem"
 	"jeton/internal/system/machine"
-	"jeton/internal/text/bytesize"
 )
 
 // Watch follows the limits of one node. A nil Watch refuses nothing.
@@ -80,43 +77,3 @@ func (r Reading) Full() bool { return r.Known() && r.watch.Refuses && r.Size >= 
 // Overfull reports whether the node also refuses a team's edits that take access away, if they enlarge the state. A team
 // could otherwise kill all nodes by narrowing its trusts with long claims.
 func (r Reading) Overfull() bool { return r.Full() && r.Size >= r.Limit/4*3 }
-
-// Error refuses a change for the sake of a node's memory.
-type Error struct{ Reading }
-
-func (e *Error) Error() string {
-	return fmt.Sprintf("the memory of %s is nearly full: the cluster's state takes %s of its %s; nothing was changed: delete what is no longer needed, "+
-		"which always works, or ask an administrator to %s", e.watch.Node, bytesize.Rounded(e.Size), bytesize.Rounded(e.Limit), e.enlarge())
-}
-
-// Warning says what the node lacks and what to do. largest names the largest part of the state, unless it is empty.
-func (r Reading) Warning(largest string) problem.Problem {
-	if !r.Low() {
-		return problem.Problem{}
-	}
-	kind, limit := problem.MemoryLow, r.capacity()
-	effect := "installing a snapshot may kill that node, and a backup may not fit an equal node"
-	if r.Full() {
-		kind, limit = problem.MemoryFull, r.Limit
-		effect = "that node refuses new tokens, imports, accounts, trusts, services and roles"
-	}
-	cause := fmt.Sprintf("the cluster's state takes %s of the %s of memory at %s, so %s", bytesize.Rounded(r.Size), bytesize.Rounded(limit), r.watch.Node, effect)
-	if largest != "" {
-		cause += "; the largest part is " + largest
-	}
-	return kind.At(r.watch.Node, cause, r.enlarge()+", or delete what is no longer needed")
-}
-
-// enlarge names the limits to raise. With them, the state can grow by a third before the next warning.
-func (r Reading) enlarge() string {
-	const step = 256 << 20
-	wanted := (4*r.Size/step + 1) * step
-	remedy := fmt.Sprintf("give %s at least %s of memory", r.watch.Node, bytesize.Rounded(wanted))
-	if r.High < wanted {
-		remedy += ", also in its cgroup's memory.high"
-	}
-	if soft := softLimitOf(wanted); r.configured < soft {
-		remedy += fmt.Sprintf(" with GOMEMLIMIT=%dMiB", soft>>20)
-	}
-	return remedy
-}

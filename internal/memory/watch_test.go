@@ -34,15 +34,15 @@ func TestTheThresholds(t *testing.T) {
 		name                    string
 		limit, high, goMemLimit int64
 		low, full               int64 // the first MiB
-		remedy                  string
+		text                    string
 	}{
 		{"a container", 256 * mib, none, 0, 86, 171, "give node1 at least 512mb of memory, or"},
-		{"the chart", 1024 * mib, none, 819 * mib, 342, 683, "at least 1.5gb of memory with GOMEMLIMIT=1228MiB, or"},
+		{"the chart", 1024 * mib, none, 819 * mib, 342, 683, "; give node1 at least 1.5gb of memory and set GOMEMLIMIT=1228MiB at node1, or"},
 		{"GOMEMLIMIT=off", 256 * mib, none, math.MaxInt64, 86, 171, "at least 512mb of memory, or"},
-		{"a lower GOMEMLIMIT only warns", 1024 * mib, none, 240 * mib, 101, 683, "with GOMEMLIMIT=409MiB"},
-		{"a lower memory.high only warns", 1024 * mib, 300 * mib, 0, 101, 683, "also in its cgroup's memory.high"},
-		{"a restore refuses less than a third", 128 * mib, none, 0, 34, 86, "at least 256mb"},
-		{"GOMEMLIMIT without a known limit", none, none, 240 * mib, 101, never, "with GOMEMLIMIT=409MiB"},
+		{"a lower GOMEMLIMIT only warns", 1024 * mib, none, 240 * mib, 101, 683, "; set GOMEMLIMIT=409MiB at node1, or"},
+		{"a lower memory.high only warns", 1024 * mib, 300 * mib, 0, 101, 683, "; raise memory.high at node1 to 512mb, or"},
+		{"a restore refuses less than a third", 128 * mib, none, 0, 34, 86, "34mb of the 128mb of memory at node1"},
+		{"GOMEMLIMIT without a known limit", none, none, 240 * mib, 101, never, "101mb of the 240mb of GOMEMLIMIT at node1"},
 		{"no limit", none, none, 0, never, never, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -57,8 +57,8 @@ func TestTheThresholds(t *testing.T) {
 			if low, full := first(Reading.Low), first(Reading.Full); low != c.low || full != c.full {
 				t.Errorf("it warns from %d MiB and refuses from %d, want %d and %d", low, full, c.low, c.full)
 			}
-			if warning := w.Read(c.low * mib).Warning("").String(); !strings.Contains(warning, c.remedy) {
-				t.Errorf("the warning is %q, want %q", warning, c.remedy)
+			if warning := w.Read(c.low * mib).Warning("").String(); !strings.Contains(warning, c.text) {
+				t.Errorf("the warning is %q, want %q", warning, c.text)
 			}
 		})
 	}

@@ -146,7 +146,7 @@ func (c *Cluster) Warnings() (warnings []string) {
 	var members struct{ Warnings []string }
 	c.must(errors.Join(err, json.Unmarshal(text, &members)))
 	for _, warning := range members.Warnings {
-		if strings.Contains(warning, "of memory at") {
+		if strings.Contains(warning, "the cluster's state takes") {
 			warnings = append(warnings, warning)
 		}
 	}

@@ -118,7 +118,7 @@ func (c *Cluster) MustRefuse(kinds ...Growth) {
 	c.must(c.logInAndRevoke(0))
 	for turn := range 2 * len(c.URLs) * len(kinds) {
 		if err := c.grow(turn, kinds); !blamesMemory(err) {
-			c.t.Fatalf("a request was not refused for the sake of memory: %v", err)
+			c.t.Fatalf("a request was not refused for lack of memory: %v", err)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package rafterr tells the harmless errors of hashicorp/raft v1.7.3 from its failures.
+// Package rafterr distinguishes the harmless errors of hashicorp/raft v1.7.3 from its failures.
 package rafterr
 
 import (

@@ -59,7 +59,7 @@ func TestANodeWarnsThenRefusesUntilAnAccountIsDeleted(t *testing.T) {
 
 		c.resize(50)
 		c.prints(other, "status", "is green", "warning: the state is large for the memory of node0", "the namespace [bulk]", "give node0 at least 256mb of memory")
-		c.logs(c.n, "installing a snapshot may kill that node")
+		c.logs(c.n, "installing a snapshot may stall or kill that node")
 		c.measures(c.n, "jeton_memory_low", 1, 1)
 		c.measures(c.n, "jeton_memory_full", 0, 0)
 		story.Must(t, c.n, http.MethodPost, shopTokens+"first", "")
@@ -93,12 +93,13 @@ func TestAFullNodeRefusesGrowthAndNothingElse(t *testing.T) {
 		story.Must(t, c.n, http.MethodPut, trustPath, trust(longClaim("a")))
 		story.Must(t, c.n, http.MethodPut, shopService, `{"allow":{"all":{"accounts":["shop/*"]}}}`)
 		story.Must(t, c.n, http.MethodPut, rolePath, `{"cluster":["all"]}`)
-		story.Must(t, c.n, http.MethodPost, shopTokens+"old", "")
+		story.Must(t, c.n, http.MethodPost, shopTokens+"old", `{"expiration":"30d","renewable":true}`)
 		team := story.Holder(t, c.n, "shop", `{"global":{"service_account":{"manage":{"names":["shop/*"],"roles":["a","b"]}}}}`)
 		c.resize(68)
 
 		for _, caller := range []nodetest.Option{team, c.admin()} {
 			c.refuses(http.MethodPost, shopTokens+"new", "", caller)
+			c.refuses(http.MethodPost, shopTokens+"old/_rotate", `{"enroll_within":"1h"}`, caller)
 			c.refuses(http.MethodPost, importPath, oneKey, caller)
 			c.refuses(http.MethodPost, importPath, strings.Replace(oneKey, "{", `{"dry_run":true,`, 1), caller)
 			c.refuses(http.MethodPut, shopAccount+"2", `{"roles":[]}`, caller)
@@ -109,6 +110,7 @@ func TestAFullNodeRefusesGrowthAndNothingElse(t *testing.T) {
 		}
 		c.refuses(http.MethodPut, rolePath+"2", `{}`, c.admin())
 		c.refuses(http.MethodPut, rolePath, `{"cluster":["all"],"run_as":["alice"]}`, c.admin())
+		c.refuses(http.MethodPut, "/_security/role/shop", `{"global":{"service_account":{"manage":{"names":["shop/*","bank/*"],"roles":["a","b"]}}}}`, c.admin())
 		plan := story.Must(t, c.n, http.MethodPost, "/_jeton/config/_check", `{"changes":[{"kind":"service","name":"shop/new","body":{}}]}`)
 		testkit.WantIn(t, plan.Body, "the memory of node0 is nearly full")
 
@@ -121,7 +123,7 @@ func TestAFullNodeRefusesGrowthAndNothingElse(t *testing.T) {
 		story.Must(t, c.n, http.MethodPut, shopService, `{"allow":{"all":{"accounts":["*/*"]}}}`, team)
 
 		c.resize(80)
-		c.refuses(http.MethodPut, trustPath, trust(longClaim("a")+longClaim("b")+longClaim("c")), team)
+		wantRefusal(t, c.n, http.MethodPut, trustPath, trust(longClaim("a")+longClaim("b")+longClaim("c")), team, "to take access away, remove a rule, delete the trust")
 		story.Must(t, c.n, http.MethodPut, trustPath, trust(longClaim("a")+longClaim("b")+longClaim("c")))
 		story.Must(t, c.n, http.MethodDelete, trustPath, "", team)
 		story.Must(t, c.n, http.MethodPost, shopTokens+"old/_rotate", "", team)

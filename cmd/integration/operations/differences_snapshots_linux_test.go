@@ -52,9 +52,13 @@ func TestWhileSnapshotsFailOnANearlyFullDiskATeamCanOnlyEndAccess(t *testing.T) 
 				t.Helper()
 				wantRefusal(t, n, http.MethodPut, path, body, team, "node0 is nearly full", "its snapshots fail")
 			}
+			withOutage := func(outage string) string { return `{"outage":"` + outage + `",` + serviceWithPaths(40)[1:] }
 			refused(shopService, serviceWithPaths(42))
 			refused(shopService, serviceWithPaths(41)) // it changes nothing, so a team could repeat it forever
 			story.Must(t, n, http.MethodPut, shopService, serviceWithPaths(40), team)
+			story.Must(t, n, http.MethodPut, shopService, withOutage("2h"))
+			refused(shopService, withOutage("1h"))                              // a team could shorten it by one second at a time
+			story.Must(t, n, http.MethodPut, shopAccount, `{"roles":[]}`, team) // the retry of a role's removal
 			story.Must(t, n, http.MethodPost, shopTokens+"old/_rotate", "", team)
 			story.Must(t, n, http.MethodDelete, shopTokens+"old", "", team)
 			story.Must(t, n, http.MethodPut, shopAccount, `{"roles":[],"enabled":false}`, team)

@@ -1,0 +1,66 @@
+package memory
+
+import (
+	"fmt"
+	"strings"
+
+	"jeton/internal/problem"
+	"jeton/internal/text/bytesize"
+)
+
+// Error refuses a change because a node's memory is nearly full.
+type Error struct{ message string }
+
+func (e *Error) Error() string { return e.message }
+
+// Refusal returns an *Error. instead says what the caller can do without more memory. The error names no namespace,
+// because a team may get it.
+func (r Reading) Refusal(instead string) error {
+	return &Error{fmt.Sprintf("the memory of %s is nearly full: the cluster's state takes %s of its %s; nothing was changed: %s, or ask an administrator to %s",
+		r.watch.Node, bytesize.Rounded(r.Size), bytesize.Rounded(r.Limit), instead, r.remedy())}
+}
+
+// Warning says what the node lacks and what to do. largest names the largest part of the state, unless it is empty.
+func (r Reading) Warning(largest string) problem.Problem {
+	if !r.Low() {
+		return problem.Problem{}
+	}
+	kind, effect := problem.MemoryLow, "installing a snapshot may stall or kill that node, and a backup may not fit an equal node"
+	if r.Full() {
+		kind, effect = problem.MemoryFull, "that node refuses new tokens, imports, accounts, trusts, services and roles"
+	}
+	name, limit := r.tightest()
+	cause := fmt.Sprintf("the cluster's state takes %s of the %s of %s at %s, so %s", bytesize.Rounded(r.Size), bytesize.Rounded(limit), name, r.watch.Node, effect)
+	if largest != "" {
+		cause += "; the largest part is " + largest
+	}
+	return kind.At(r.watch.Node, cause, r.remedy()+", or delete what is no longer needed")
+}
+
+// tightest returns the limit that causes the warning. It prefers the hard limit, which also causes the refusals.
+func (r Reading) tightest() (name string, limit int64) {
+	switch {
+	case r.capacity() == r.Limit || r.Size > r.Limit/3:
+		return "memory", r.Limit
+	case r.capacity() == r.High:
+		return "memory.high", r.High
+	}
+	return "GOMEMLIMIT", r.configured
+}
+
+// remedy names the limits to raise. With them, the state can grow by a third before the next warning.
+func (r Reading) remedy() string {
+	const step = 256 << 20
+	wanted := (4*r.Size/step + 1) * step
+	var steps []string
+	if r.Limit < wanted {
+		steps = append(steps, fmt.Sprintf("give %s at least %s of memory", r.watch.Node, bytesize.Rounded(wanted)))
+	}
+	if r.High < wanted {
+		steps = append(steps, fmt.Sprintf("raise memory.high at %s to %s", r.watch.Node, bytesize.Rounded(wanted)))
+	}
+	if soft := softLimitOf(wanted); r.configured < soft || steps == nil { // with room in the system, only Go's limit can be wrong
+		steps = append(steps, fmt.Sprintf("set GOMEMLIMIT=%dMiB at %s", soft>>20, r.watch.Node))
+	}
+	return strings.Join(steps, " and ")
+}
