@@ -23,8 +23,8 @@ const memoryInterval = 2 * time.Second
 // the cause first.
 func (n *Node) openMemory() {
 	n.memory = &memory.Watch{Node: n.Name(), Machine: n.opts.Machine, Refuses: n.opts.RefuseGrowth, EntrySize: backup.MaxSize / fsm.MaxStagedChunks}
-	if warning := n.memory.Measure(n.snapshotSize()).Warning(""); warning.Exists() {
-		n.log.Warn("judging by the snapshot that this node is about to load, " + warning.String())
+	if warning := n.memory.Measure(n.snapshotSize()).StartWarning(); warning != "" {
+		n.log.Warn(warning)
 	}
 }
 

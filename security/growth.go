@@ -25,7 +25,7 @@ func checkGrowth(watch *memory.Watch, before *fsm.State, c fsm.Command, change b
 	case after.Size() <= before.Size():
 		return nil
 	case !reducesAccess(before, after, c):
-		return reading.Refusal("delete what is no longer needed")
+		return reading.Refusal("delete what is no longer needed (`jeton budget` shows the sizes)")
 	case change.Owners != nil && reading.Overfull():
 		return reading.Refusal("to take access away, remove a rule, delete the trust or disable the account, which always works")
 	}

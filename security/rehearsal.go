@@ -84,7 +84,8 @@ func (r *Rehearsal) judge(read string, c claim) Verdict {
 // PutRole rehearses Service.PutRole apart from its descriptor, which the caller parses.
 func (r *Rehearsal) PutRole(name string) Verdict {
 	v := r.judge(account.ActionGetRole, claim{action: account.ActionPutRole})
-	v.Err = cmp.Or(v.Err, checkRoleName(name))
+	// Without its descriptor, an existing role does not grow.
+	v.Err = cmp.Or(v.Err, checkRoleName(name), checkGrowth(r.s.proposer.memory, r.state, &fsm.PutRole{Role: fsm.Role{Name: name}}, budget.Change{}))
 	return v
 }
 

@@ -134,7 +134,7 @@ func (t *Table) CheckLogin(state *fsm.State, principal string, lapsed func() Lap
 	}
 	l := lapsed()
 	own, small := l.loginsOf(state, principal), limit/smallAccountDivisor
-	why := fmt.Sprintf("only accounts with less than %s may log in, while [%s] has %s", bytesize.Rounded(small), principal, bytesize.Rounded(own.bytes))
+	why := fmt.Sprintf("only accounts with less than %s of them may log in", bytesize.Rounded(small))
 	if own.bytes < small {
 		if used < limit+limit/reserveDivisor {
 			return nil

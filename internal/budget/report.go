@@ -126,7 +126,7 @@ func (r Report) warnings(b Budget, u *Usage) (warnings []problem.Problem) {
 		if u.LargestLoginAccount != "" {
 			cause += ", and " + accountLogins{u.LargestLoginAccount, u.LargestLoginBytes}.asLargest()
 		}
-		warnings = append(warnings, problem.BudgetLow.New(cause, "beyond it, the logins of all but small accounts "+refused+": "+loginRemedy+orRaise))
+		warnings = append(warnings, problem.BudgetLow.New(cause, "beyond the limit, the logins of all but small accounts "+refused+": "+loginRemedy+orRaise))
 	}
 	return warnings
 }

@@ -16,7 +16,7 @@ func (e *Error) Error() string { return e.message }
 // Refusal returns an *Error. instead says what the caller can do without more memory. The error names no namespace,
 // because a team may get it.
 func (r Reading) Refusal(instead string) error {
-	return &Error{fmt.Sprintf("the memory of %s is nearly full: the cluster's state takes %s of its %s; nothing was changed: %s, or ask an administrator to %s",
+	return &Error{fmt.Sprintf("the memory of %s is nearly full: the cluster's state takes %s of its %s, and nothing was changed; %s, or ask an administrator to %s",
 		r.watch.Node, bytesize.Rounded(r.Size), bytesize.Rounded(r.Limit), instead, r.remedy())}
 }
 
@@ -25,9 +25,9 @@ func (r Reading) Warning(largest string) problem.Problem {
 	if !r.Low() {
 		return problem.Problem{}
 	}
-	kind, effect := problem.MemoryLow, "installing a snapshot may stall or kill that node, and a backup may not fit an equal node"
+	kind, effect := problem.MemoryLow, "installing a snapshot may stall or kill "+r.watch.Node+", and a backup may not fit an equal node"
 	if r.Full() {
-		kind, effect = problem.MemoryFull, "that node refuses new tokens, imports, accounts, trusts, services and roles"
+		kind, effect = problem.MemoryFull, r.watch.Node+" refuses new tokens, imports, accounts, trusts, services and roles"
 	}
 	name, limit := r.tightest()
 	cause := fmt.Sprintf("the cluster's state takes %s of the %s of %s at %s, so %s", bytesize.Rounded(r.Size), bytesize.Rounded(limit), name, r.watch.Node, effect)
@@ -35,6 +35,19 @@ func (r Reading) Warning(largest string) problem.Problem {
 		cause += "; the largest part is " + largest
 	}
 	return kind.At(r.watch.Node, cause, r.remedy()+", or delete what is no longer needed")
+}
+
+// StartWarning returns what to log before a node loads a snapshot of the reading's size, or "". A node that cannot start
+// cannot delete anything either, so its only remedy is more memory.
+func (r Reading) StartWarning() string {
+	if r.Known() && r.Size > softLimitOf(r.Limit) {
+		return fmt.Sprintf("this node may hang or be killed while it loads its snapshot of %s into %s of memory; %s",
+			bytesize.Rounded(r.Size), bytesize.Rounded(r.Limit), r.remedy())
+	}
+	if r.Low() {
+		return "judging by the snapshot that this node is about to load, " + r.Warning("").String()
+	}
+	return ""
 }
 
 // tightest returns the limit that causes the warning. It prefers the hard limit, which also causes the refusals.

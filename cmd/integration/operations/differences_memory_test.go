@@ -59,7 +59,7 @@ func TestANodeWarnsThenRefusesUntilAnAccountIsDeleted(t *testing.T) {
 
 		c.resize(50)
 		c.prints(other, "status", "is green", "warning: the state is large for the memory of node0", "the namespace [bulk]", "give node0 at least 256mb of memory")
-		c.logs(c.n, "installing a snapshot may stall or kill that node")
+		c.logs(c.n, "installing a snapshot may stall or kill node0")
 		c.measures(c.n, "jeton_memory_low", 1, 1)
 		c.measures(c.n, "jeton_memory_full", 0, 0)
 		story.Must(t, c.n, http.MethodPost, shopTokens+"first", "")
@@ -68,7 +68,7 @@ func TestANodeWarnsThenRefusesUntilAnAccountIsDeleted(t *testing.T) {
 		c.refuses(http.MethodPost, shopTokens+"second", "", c.admin())
 		c.prints(other, "status", "is green", "critical: the state has filled the memory of node0")
 		c.says("the console", func() string { return c.overview(other) }, "The state has filled the memory of node0")
-		c.logs(c.n, "that node refuses new tokens")
+		c.logs(c.n, "so node0 refuses new tokens")
 		c.measures(c.n, "jeton_memory_full", 1, 1)
 		c.measures(other, "jeton_memory_low", 0, 0)
 		story.Must(t, other, http.MethodPost, shopTokens+"second", "") // each node decides for itself
@@ -111,8 +111,12 @@ func TestAFullNodeRefusesGrowthAndNothingElse(t *testing.T) {
 		c.refuses(http.MethodPut, rolePath+"2", `{}`, c.admin())
 		c.refuses(http.MethodPut, rolePath, `{"cluster":["all"],"run_as":["alice"]}`, c.admin())
 		c.refuses(http.MethodPut, "/_security/role/shop", `{"global":{"service_account":{"manage":{"names":["shop/*","bank/*"],"roles":["a","b"]}}}}`, c.admin())
-		plan := story.Must(t, c.n, http.MethodPost, "/_jeton/config/_check", `{"changes":[{"kind":"service","name":"shop/new","body":{}}]}`)
-		testkit.WantIn(t, plan.Body, "the memory of node0 is nearly full")
+		for change, refused := range map[string]bool{`"service","name":"shop/new"`: true, `"role","name":"new"`: true, `"role","name":"ops"`: false} {
+			plan := story.Must(t, c.n, http.MethodPost, "/_jeton/config/_check", `{"changes":[{"kind":`+change+`,"body":{}}]}`)
+			if strings.Contains(plan.Body, "the memory of node0 is nearly full") != refused {
+				t.Errorf("the dry run of %s says %s", change, plan.Body)
+			}
+		}
 
 		// These edits enlarge their records, but take access away.
 		story.Must(t, c.n, http.MethodPut, shopService, `{"allow":{"all":{"accounts":["shop/*"],"methods":["GET"]}}}`, team)
@@ -179,10 +183,18 @@ func TestAStartWarnsBeforeItLoadsASnapshotThatMayNotFit(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		c := startCrowded(t, 1, true)
-		c.n.Stop()
-		c.limit.Store(mib)
-		c.n.Restart()
-		c.logs(c.n, "judging by the snapshot that this node is about to load, the cluster's state takes")
+		for _, start := range []struct {
+			limit   int64
+			warning string
+		}{
+			{2 * mib, "judging by the snapshot that this node is about to load, the cluster's state takes"},
+			{mib / 2, "this node may hang or be killed while it loads its snapshot"},
+		} {
+			c.n.Stop()
+			c.limit.Store(start.limit)
+			c.n.Restart()
+			c.logs(c.n, start.warning)
+		}
 	})
 }
 
