@@ -89,6 +89,21 @@ func (c *limited) installSnapshot(clients *outgrow.Cluster) {
 	}
 }
 
+// enlarge doubles the first node's limit while the node runs. Go's limit must follow, unless GOMEMLIMIT is set.
+func (c *limited) enlarge(clients *outgrow.Cluster) {
+	c.t.Helper()
+	const goLimit = "go_gc_gomemlimit_bytes"
+	limit, want := 2*c.mib<<20, clients.Metric(0, goLimit)
+	if c.goMemLimit == "" {
+		want = float64(limit / 5 * 4)
+	}
+	c.docker("update", "--memory", fmt.Sprint(limit), "--memory-swap", fmt.Sprint(limit), c.container(c.nodes[0]))
+	testkit.Eventually(c.t, "the new limit", func() bool { return clients.Metric(0, "jeton_memory_limit_bytes") == float64(limit) })
+	if got := clients.Metric(0, goLimit); got != want {
+		c.t.Errorf("Go's limit is %.0f, want %.0f", got, want)
+	}
+}
+
 // restoreInPlace restores a backup beside the state from which it was made.
 func (c *limited) restoreInPlace() {
 	c.t.Helper()
@@ -148,6 +163,7 @@ func TestAStateOutgrowsItsMemory(t *testing.T) {
 				c.asElastic(t.TempDir(), "account", "delete", "team7/app", "--force")
 				clients.Add(6, 1, outgrow.LargeToken)
 			})
+			c.enlarge(clients)
 			c.mustNotHaveBeenKilled()
 		})
 	}

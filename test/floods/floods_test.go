@@ -59,6 +59,9 @@ func TestFloods(t *testing.T) {
 			flooded := n.measure(*timeFlag)
 			held := flooding.settle()
 			n.measure(0) // a new client gets a connection
+			if err := n.user().createToken(t.Context()); err != nil {
+				t.Error("a flood must not count as a full memory:", err)
+			}
 			fmt.Fprintf(w, "%s\t%d\t%d → %d\t%s → %s\t\n", f.name, held, before, n.memory("VmHWM"), p99(quiet), p99(flooded))
 		})
 	}

@@ -105,7 +105,15 @@ func (n *target) user() *user {
 }
 
 func (u *user) authenticate(ctx context.Context) error {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, u.url+"/_security/_authenticate", nil)
+	return u.send(ctx, http.MethodGet, "/_security/_authenticate")
+}
+
+func (u *user) createToken(ctx context.Context) error {
+	return u.send(ctx, http.MethodPost, "/_security/service/elastic/kibana/credential/token")
+}
+
+func (u *user) send(ctx context.Context, method, path string) error {
+	r, err := http.NewRequestWithContext(ctx, method, u.url+path, nil)
 	if err != nil {
 		return err
 	}
