@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -187,5 +188,8 @@ func TestTheMemoryForAMillionTokens(t *testing.T) {
 		t.Fatalf("at %.1f%%, the warnings are %q", 100*clients.Share(), warnings)
 	}
 	c.restoreElsewhere()
+
+	clients.GrowTo(0.452, outgrow.LargeToken) // 463 MiB
+	testkit.WantIn(t, strings.Join(clients.Warnings(), "\n"), "a backup of over 512mb cannot be restored")
 	c.mustNotHaveBeenKilled()
 }
