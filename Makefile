@@ -220,7 +220,7 @@ ageing: ## three nodes on the chart's volumes: a week of traffic, a flood of edi
 
 # STORY=Million or STORY=Outgrows/256 runs a part. It needs Docker and Compose.
 memory: ## three containers whose state outgrows their memory: the warning, the refusals and the way back
-	cd test && $(GO) test ./compose -v -count 1 -failfast -timeout 1h -run '$(or $(filter-out .,$(STORY)),Memory)'
+	cd test && $(GO) test ./compose -v -count 1 -failfast -timeout 2h -run '$(or $(filter-out .,$(STORY)),Memory)'
 
 # STORY=Unmounted or STORY=Overlayfs-stopped-all picks rows. It needs root and mkfs.btrfs.
 mishaps: ## passing and lasting faults of path.data, on one node and on all, compared with 0.6.0 or MISHAPSBASE=commit

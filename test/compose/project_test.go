@@ -17,9 +17,14 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-// budget is the time limit of a whole run, which may begin by compiling the program. It leaves time
-// to remove the project within the 15 minutes of `make compose-test`.
-const budget = 12 * time.Minute
+// budget returns the time limit of a whole run, which may begin by compiling the program. It leaves time
+// to remove the project within the 15 minutes of `make compose-test`. Filling a node's memory takes longer.
+func budget() time.Duration {
+	if testkit.Memory.Chosen() {
+		return 30 * time.Minute
+	}
+	return 12 * time.Minute
+}
 
 // project is docker-compose.yml, started under a name of its own.
 type project struct {
@@ -46,7 +51,7 @@ func startProject(t *testing.T, program []string, env ...string) *project {
 	id := strings.ToLower(rand.Text()[:8])
 	p := &project{t: t, program: program, name: "jeton-test-" + id, image: "jeton:test-" + id}
 	p.dir = reportDir(t)
-	ctx, cancel := context.WithTimeout(context.Background(), budget)
+	ctx, cancel := context.WithTimeout(context.Background(), budget())
 	p.ctx, _ = signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	t.Cleanup(cancel)
 	p.env = []string{"COMPOSE_PROJECT_NAME=" + p.name, "JETON_IMAGE=" + p.image, "ELASTIC_PASSWORD=", "COMPOSE_PROFILES="}
