@@ -158,15 +158,22 @@ func (n *namespace) report() {
 // Their directories belong to root, like the root of a new file system.
 func (n *namespace) provideVolumes(count int) {
 	n.t.Helper()
-	manifests := []string{`{apiVersion: storage.k8s.io/v1, kind: StorageClass, provisioner: kubernetes.io/no-provisioner, volumeBindingMode: WaitForFirstConsumer,
-		metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}}`}
+	n.apply(`{apiVersion: storage.k8s.io/v1, kind: StorageClass, provisioner: kubernetes.io/no-provisioner, volumeBindingMode: WaitForFirstConsumer,
+		metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}}`)
+	n.provideVolumesIn("local", filepath.Join(stateDir, "volumes"), count)
+}
+
+// provideVolumesIn creates local volumes of a class below a directory.
+func (n *namespace) provideVolumesIn(class, dir string, count int) {
+	n.t.Helper()
+	var manifests []string
 	for i := range count {
 		name := fmt.Sprint(n.name, "-", i)
-		must(n.t, os.MkdirAll(filepath.Join(stateDir, "volumes", name), 0o755))
+		must(n.t, os.MkdirAll(filepath.Join(dir, name), 0o755))
 		manifests = append(manifests, fmt.Sprintf(`{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s}, spec: {
-			storageClassName: local, capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce, ReadWriteMany], local: {path: %s},
+			storageClassName: %s, capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce, ReadWriteMany], local: {path: %s},
 			nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}}}`,
-			name, filepath.Join(stateDir, "volumes", name)))
+			name, class, filepath.Join(dir, name)))
 	}
 	n.apply(strings.Join(manifests, "\n---\n"))
 }

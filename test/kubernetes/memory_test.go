@@ -8,8 +8,11 @@ import (
 )
 
 func TestAStateOutgrowsThePodsMemory(t *testing.T) {
-	r := newRelease(t)
-	r.install("--set", "resources.limits.memory=256Mi")
+	// The usual volumes are on a tmpfs, whose files would count as the pods' memory.
+	disk := t.TempDir()
+	r := release{newNamespace(t, "auth")}
+	r.provideVolumesIn("disk", disk, 3)
+	r.install("--set", "resources.limits.memory=256Mi,storage.className=disk")
 	urls := func() (urls []string) {
 		for _, address := range r.pods(".status.podIP") {
 			urls = append(urls, "https://"+address+":9200")
