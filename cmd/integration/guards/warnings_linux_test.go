@@ -117,15 +117,21 @@ func TestConfirmationsAtSeveralNodesDoNotCauseFurtherOnes(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		c, _ := withService(t, 3, admitsEveryAccount)
-		confirmAtAll := func() (index uint64) {
+		// A response counts the members only if its request has written an entry. The log's index cannot show that,
+		// because nodes also write entries by themselves, such as the comparison that follows a start.
+		confirmAtAll := func() (writers []string) {
 			for _, n := range c.Nodes {
-				story.Must(t, n, http.MethodPost, "/_jeton/revocations/_confirm", `{}`)
+				if story.Must(t, n, http.MethodPost, "/_jeton/revocations/_confirm", `{}`).Header.Get("X-Jeton-Confirmed") != "" {
+					writers = append(writers, n.Name)
+				}
 			}
-			index, _ = c.Leader().Fingerprint()
-			return index
+			return writers
 		}
-		if first, second := confirmAtAll(), confirmAtAll(); second != first {
-			t.Errorf("the second round has written %d entries", second-first)
+		if writers := confirmAtAll(); len(writers) == 0 {
+			t.Error("no node has written an entry in the first round")
+		}
+		if writers := confirmAtAll(); len(writers) > 0 {
+			t.Errorf("%v have written entries in the second round", writers)
 		}
 	})
 }
