@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -17,6 +16,7 @@ import (
 	"jeton/internal/lending"
 	"jeton/internal/memory"
 	"jeton/internal/overload"
+	"jeton/internal/system/machine"
 	"jeton/node/internal/clientport"
 )
 
@@ -306,23 +306,9 @@ func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 
 // machineStats returns the machine's load and memory use on Linux; -1 is unknown.
 func machineStats(version string) admin.NodeStats {
-	s := admin.NodeStats{Version: version, CPUPercent: -1, RAMPercent: -1, HeapPercent: -1, Load1m: -1, Load5m: -1, Load15m: -1}
+	s := admin.NodeStats{Version: version, CPUPercent: -1, RAMPercent: machine.UsedMemoryPercent(), HeapPercent: -1, Load1m: -1, Load5m: -1, Load15m: -1}
 	if data, err := os.ReadFile("/proc/loadavg"); err == nil {
 		_, _ = fmt.Sscan(string(data), &s.Load1m, &s.Load5m, &s.Load15m)
 	}
-	if data, err := os.ReadFile("/proc/meminfo"); err == nil {
-		total, available := meminfo(string(data), "MemTotal:"), meminfo(string(data), "MemAvailable:")
-		if total > 0 {
-			s.RAMPercent = int(100 * (total - available) / total)
-		}
-	}
 	return s
-}
-
-// meminfo returns a value of /proc/meminfo in KiB, or 0.
-func meminfo(text, key string) (kib int64) {
-	if _, after, ok := strings.Cut(text, key); ok {
-		_, _ = fmt.Sscan(after, &kib)
-	}
-	return kib
 }

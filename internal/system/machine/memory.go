@@ -51,6 +51,19 @@ func freeMemory(root fs.FS) int64 {
 	return least
 }
 
+// UsedMemoryPercent returns the share of the whole machine's memory that is in use, or -1 if it is unknown.
+func UsedMemoryPercent() int { return usedMemoryPercent(os.DirFS("/")) }
+
+func usedMemoryPercent(root fs.FS) int {
+	text := read(root, "proc/meminfo")
+	total, _ := field(text, "MemTotal:")
+	if total <= 0 {
+		return -1
+	}
+	available, _ := field(text, "MemAvailable:")
+	return int(100 * (total - available) / total)
+}
+
 func meminfo(root fs.FS, name string) int64 {
 	if kib, ok := field(read(root, "proc/meminfo"), name); ok {
 		return kib << 10

@@ -44,3 +44,13 @@ func TestTheTightestLimitOfTheSystemCounts(t *testing.T) {
 		}
 	}
 }
+
+func TestUsedMemoryIsWhatIsNotAvailable(t *testing.T) {
+	linux := fstest.MapFS{"proc/meminfo": {Data: []byte("MemTotal: 8000 kB\nMemFree: 1000 kB\nMemAvailable: 6000 kB\n")}}
+	if got := usedMemoryPercent(linux); got != 25 {
+		t.Errorf("Linux uses %d%%, want 25%%", got)
+	}
+	if got := usedMemoryPercent(fstest.MapFS{}); got != -1 {
+		t.Errorf("another system uses %d%%, want -1 for unknown", got)
+	}
+}
