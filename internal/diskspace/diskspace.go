@@ -134,11 +134,14 @@ func (d Reading) wanted() uint64 {
 	return max(min(d.Bytes/10, maxWanted), BulkFiles.leaves(d.snapshot)+warningMargin)
 }
 
-func (d Reading) nearlyFull(node string) *Error {
+func (d Reading) nearlyFull(node string) *Error { return d.shortage(node, "is nearly full", 0) }
+
+// shortage states the verdict on the disk, and asks for extra bytes beyond those that end the warning.
+func (d Reading) shortage(node, verdict string, extra uint64) *Error {
 	size := func(bytes uint64) string { return bytesize.Rounded(int64(bytes)) }
 	return &Error{
-		Cause:  fmt.Sprintf("%s at %s is nearly full: %s of %s is free", d.Name(), node, size(d.FreeBytes), size(d.Bytes)),
-		Remedy: fmt.Sprintf("free up space or enlarge the disk until %s is free", size(d.wanted())),
+		Cause:  fmt.Sprintf("%s at %s %s: %s of %s is free", d.Name(), node, verdict, size(d.FreeBytes), size(d.Bytes)),
+		Remedy: fmt.Sprintf("free up space or enlarge the disk until %s is free", size(d.wanted()+extra)),
 	}
 }
 
