@@ -283,6 +283,7 @@ func everythingMeasured(t *testing.T) measurable {
 	}))
 	n.adapter.holders.Store(&[]prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/api/host1", "192.0.2.1:50001", "192.0.2.2:50002")})
 	testkit.Eventually(t, "the leader's report, on which some metrics depend", func() bool { return n.admin.Resilience().Known })
+	testkit.Eventually(t, "the first measurement of the disk, which a start does not wait for", func() bool { return n.diskSpace().Known() })
 	families, err := m.registry.Gather()
 	if err != nil {
 		t.Fatal(err)
