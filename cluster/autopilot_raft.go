@@ -29,7 +29,7 @@ func (a autopilotRaft) AddVoter(id raft.ServerID, _ raft.ServerAddress, _ uint64
 func (a autopilotRaft) DemoteVoter(id raft.ServerID, _ uint64, _ time.Duration) raft.IndexFuture {
 	ctx, cancel := context.WithTimeout(a.c.ctx, a.c.attempt(rpcRevoke))
 	defer cancel()
-	return done(a.c.membership.demote(ctx, string(id)))
+	return done(a.c.membership.finishDemotion(ctx, string(id)))
 }
 
 // AddNonvoter implements autopilot.Raft. New nodes are added when they join.

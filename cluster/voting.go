@@ -45,6 +45,24 @@ func (m *membership) demote(ctx context.Context, id string) error {
 		return err
 	}
 	defer unlock()
+	return m.demoteLocked(ctx, r, id)
+}
+
+// finishDemotion carries out a recorded demotion, unless the member has been promoted since
+// autopilot saw the record.
+func (m *membership) finishDemotion(ctx context.Context, id string) error {
+	r, unlock, err := m.lockVoting(ctx, id)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if !m.c.cfg.Registry.Replica(id) {
+		return nil
+	}
+	return m.demoteLocked(ctx, r, id)
+}
+
+func (m *membership) demoteLocked(ctx context.Context, r *leaderTerm, id string) error {
 	votes := m.c.suffrage(id) == raft.Voter
 	if votes {
 		if err := m.checkVoteLoss(ctx, id); err != nil {

@@ -130,6 +130,23 @@ func TestAnInterruptedDemotionIsFinished(t *testing.T) {
 	tm.waitReplica(replica)
 }
 
+// Autopilot decides by its last survey, and then waits for the membership lock. A promotion may get there first.
+func TestAutopilotDoesNotUndoAPromotion(t *testing.T) {
+	t.Parallel()
+	tm := newTeam(t, 4)
+	promoted := tm.follower()
+	tm.demoted(promoted)
+	if err := promoted.SetVoting(within(t, patience), promoted.self.ID, true); err != nil {
+		t.Fatal(err)
+	}
+	leader := tm.leader()
+	late := autopilotRaft{leader.Cluster}.DemoteVoter(raft.ServerID(promoted.self.ID), 0, 0)
+	if leader.registry.Replica(promoted.self.ID) {
+		t.Fatalf("the member is a replica again (%v)", late.Error())
+	}
+	tm.waitVoters(4)
+}
+
 // Autopilot carries out what is recorded.
 func TestALeaderRecordedAsAReplicaHandsOver(t *testing.T) {
 	t.Parallel()
