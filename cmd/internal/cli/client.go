@@ -97,6 +97,9 @@ func (c *Client) RoundTrip(req *http.Request) (response *http.Response, err erro
 	} else {
 		response, err = c.HTTP.Do(req)
 	}
+	if err == nil && response.StatusCode/100 == 2 && isChange(req) {
+		RecordChange(req.Context())
+	}
 	if err == nil && c.warnings != nil {
 		c.warnings.print("warning", response.Header.Get("X-Jeton-Warning"))
 		c.warnings.print("note", response.Header.Get("X-Jeton-Note"))

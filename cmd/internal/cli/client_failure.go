@@ -125,6 +125,8 @@ func (c *Client) Explained(err error) error {
 	failed, unreachable := errors.AsType[*url.Error](err)
 	at := c.Where(err)
 	switch {
+	case responded && errors.Is(err, jetonclient.ErrOutcomeUnknown): // also for a change whose response is unreadable
+		return Uncertain.Errorf("%w", at.refusal(refused))
 	case responded:
 		return at.refusal(refused)
 	case !unreachable: // report adds the prefix to every error
@@ -132,15 +134,15 @@ func (c *Client) Explained(err error) error {
 	case errors.Is(err, jetonclient.ErrOutcomeUnknown):
 		return &explainedError{fmt.Sprintf("the request was sent to %s, but no response arrived (%v); %s", at, failed.Err, outcomeUnknown) + at.ClusterPortHint(err), err}
 	case len(failures) > 1:
-		return fmt.Errorf("none of the %d nodes can answer; the last one: %w", len(failures), at.explain(failed))
+		return Unavailable.Errorf("none of the %d nodes can answer; the last one: %w", len(failures), at.explain(failed))
 	}
-	return at.explain(failed)
+	return Unavailable.Errorf("%w", at.explain(failed))
 }
 
 // ExplainedStream is Explained for a list or a download, of which a part has arrived if begun is true.
 func (c *Client) ExplainedStream(err error, begun bool) error {
 	if lost, ok := errors.AsType[*url.Error](err); ok && begun {
-		return fmt.Errorf("the response of %s was cut off: %w", c.Where(err), lost.Err)
+		return Uncertain.Errorf("the response of %s was cut off: %w", c.Where(err), lost.Err)
 	}
 	return c.Explained(err)
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"encoding/csv"
 	"io"
 	"regexp"
@@ -17,16 +18,25 @@ type CSVRow interface {
 	Cells() Cells
 }
 
-// csvWriter writes a header and rows.
-type csvWriter struct{ w *csv.Writer }
+// csvWriter writes a header and rows. It writes only whole rows, because a list that ends early may be piped into
+// a revocation, where half of a name can be the name of a different token.
+type csvWriter struct {
+	out  io.Writer
+	rows bytes.Buffer
+	w    *csv.Writer // into rows
+}
+
+// csvBlock is the number of bytes from which the rows are written.
+const csvBlock = 4 << 10
 
 func newCSVWriter(w io.Writer, zero CSVRow) *csvWriter {
 	var header []string
 	for _, cell := range zero.Cells() {
 		header = append(header, cell[0])
 	}
-	c := &csvWriter{csv.NewWriter(w)}
-	_ = c.w.Write(header) // flush returns the error
+	c := &csvWriter{out: w}
+	c.w = csv.NewWriter(&c.rows)
+	_ = c.w.WriteAll([][]string{header}) // a Buffer does not fail
 	return c
 }
 
@@ -35,12 +45,15 @@ func (c *csvWriter) add(row CSVRow) error {
 	for _, cell := range row.Cells() {
 		values = append(values, asText(cell[1]))
 	}
-	return c.w.Write(values)
+	if err := c.w.WriteAll([][]string{values}); err != nil || c.rows.Len() < csvBlock {
+		return err
+	}
+	return c.flush()
 }
 
 func (c *csvWriter) flush() error {
-	c.w.Flush()
-	return c.w.Error()
+	_, err := c.rows.WriteTo(c.out)
+	return err
 }
 
 // formula matches where a spreadsheet would begin to calculate. In many languages, a semicolon also

@@ -17,9 +17,26 @@ import (
 func (c *Client) Account(ctx context.Context, name string) (jetonclient.Account, error) {
 	a, err := c.API.Account(ctx, name)
 	if errors.Is(err, jetonclient.ErrNotFound) {
-		return jetonclient.Account{Name: name}, c.Missing("account", name)
+		return jetonclient.Account{Name: name}, c.WhyNoAccount(ctx, name)
 	}
 	return a, c.Explained(err)
+}
+
+// WhyNoAccount returns the *MissingError for an account that a node has not shown. A node also hides the accounts
+// of other teams, and an interrupted deletion leaves tokens. In both cases, the account cannot be created.
+func (c *Client) WhyNoAccount(ctx context.Context, name string) error {
+	hasTokens := false
+	err := c.TokenNames(ctx, name, nil, func(string) bool {
+		hasTokens = true
+		return false
+	})
+	switch {
+	case IsStatus(err, http.StatusForbidden):
+		return &MissingError{Kind: "account", Name: name, Hidden: true, Advice: "list those that you may see with: " + c.Command("jeton account list", "")}
+	case hasTokens:
+		return &MissingError{Kind: "account", Name: name, Advice: "it was deleted and no node accepts its tokens, but they are still stored; finish the deletion with: " + c.Command("jeton account delete", "--force", name)}
+	}
+	return c.Missing("account", name)
 }
 
 // MissingAccount returns an error only if the account is known not to exist. The user may be
@@ -42,21 +59,35 @@ func (p *Program) WarnDisabled(ctx context.Context, c *Client, account string) {
 }
 
 // MissingError says that an account, a role or a user does not exist, and what to do.
-type MissingError struct{ Kind, Name, Advice string }
+type MissingError struct {
+	Kind, Name, Advice string
+	Hidden             bool // the user may not see it, so it may exist
+}
 
 func (e *MissingError) Error() string {
+	if e.Hidden {
+		return fmt.Sprintf("%s %s does not exist, or you may not see it; %s", e.Kind, Visible(e.Name), e.Advice)
+	}
 	return fmt.Sprintf("%s %s does not exist; %s", e.Kind, Visible(e.Name), e.Advice)
+}
+
+// Is gives the error its Outcome.
+func (e *MissingError) Is(target error) bool {
+	if e.Hidden {
+		return target == Denied
+	}
+	return target == NotFound
 }
 
 func (c *Client) Missing(kind, name string) error {
 	if kind == "account" && strings.HasPrefix(name, "elastic/") { // reserved for built-in accounts
-		return &MissingError{kind, name, "list those that do with: " + c.Command("jeton account list", "--all")}
+		return &MissingError{Kind: kind, Name: name, Advice: "list those that do with: " + c.Command("jeton account list", "--all")}
 	}
 	advice := "check the name in '" + CommandOf(kind) + " list', or create it with: " + c.Command(CommandOf(kind)+" create", "", name)
 	if kind == "user" && isAccount(name) {
 		advice = "for a service account, use 'jeton account'; for a user, " + advice
 	}
-	return &MissingError{kind, name, advice}
+	return &MissingError{Kind: kind, Name: name, Advice: advice}
 }
 
 // CommandOf returns the command that manages a kind of thing, such as "role mapping".

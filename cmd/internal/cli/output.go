@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"jeton/internal/text/safetext"
@@ -46,6 +47,9 @@ func OutputFlag(flags *pflag.FlagSet, textIs ...string) *Choice {
 	flags.VarP(c, "output", "o", "output format")
 	return c
 }
+
+// OutputOf returns the value of a command's OutputFlag.
+func OutputOf(cmd *cobra.Command) *Choice { return &Choice{Value: cmd.Flag("output").Value.String()} }
 
 // WithCSV lets -o take csv too.
 func (c *Choice) WithCSV() *Choice {
@@ -165,6 +169,12 @@ func UnixMilli(t time.Time) int64 {
 	return t.UnixMilli()
 }
 
+// change is the JSON output of a command that changes one thing.
+type change struct {
+	Name   string `json:"name"`
+	Result string `json:"result"`
+}
+
 // Changed prints the result of a command that changes something.
 func (p *Program) Changed(output *Choice, name, result string) error {
 	return p.ChangedTo(output, name, result, name+" was "+result)
@@ -172,11 +182,7 @@ func (p *Program) Changed(output *Choice, name, result string) error {
 
 // ChangedTo does the same with its own text.
 func (p *Program) ChangedTo(output *Choice, name, result, done string) error {
-	change := struct {
-		Name   string `json:"name"`
-		Result string `json:"result"`
-	}{name, result}
-	if err := p.Print(output, change, Text(Visible(done)+"\n")); err != nil {
+	if err := p.Print(output, change{name, result}, Text(Visible(done)+"\n")); err != nil {
 		return fmt.Errorf("%s, but this result could not be printed: %w", done, err)
 	}
 	return nil

@@ -25,7 +25,7 @@ import (
 )
 
 // Exit codes of all commands but service-tokens and users, which have those of the
-// Elasticsearch tools that they copy.
+// Elasticsearch tools that they copy. --detailed-exit-codes adds those of Outcome.
 const (
 	exitOK     = 0
 	exitFailed = 1
@@ -43,10 +43,11 @@ type Program struct {
 	// OwnsProcess allows settings for the whole process. Tests run many programs in one.
 	OwnsProcess bool
 
-	args    []string         // as they were given
-	parsed  bool             // the command line was parsed without an error
-	pending *pendingServices // nil outside of Execute
-	fatal   os.Signal        // of an ExitError
+	args     []string         // as they were given
+	parsed   bool             // the command line was parsed without an error
+	pending  *pendingServices // nil outside of Execute
+	progress *progress        // nil without OfferDetailedExitCodes
+	fatal    os.Signal        // of an ExitError
 }
 
 // Execute runs the command that args name, and returns the exit code. The end of ctx acts like SIGTERM.
@@ -55,6 +56,7 @@ func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []strin
 	root.SetUsageTemplate(usageTemplate)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		p.parsed = true
+		p.warnAboutEmptyFlags(cmd)
 		return p.checkDurationFlags(cmd)
 	}
 	p.args = args
@@ -69,6 +71,7 @@ func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []strin
 	root.SetErr(p.Stderr)
 	checkBuiltInArgs(root, words)
 	p.pending = new(pendingServices)
+	ctx = context.WithValue(ctx, progressKey{}, p.progress)
 	cmd, err := root.ExecuteContextC(jetonclient.WithPending(ctx, p.pending.add))
 	if cmd == root && !root.Flags().Parsed() {
 		_ = root.ParseFlags(words) // cobra has refused the first word, and the advice needs the next one too
@@ -176,7 +179,7 @@ func (p *Program) report(cmd *cobra.Command, err error) int {
 	var exit *ExitError
 	switch {
 	case err == nil:
-		return exitOK
+		return p.exitCode(nil)
 	case errors.Is(err, ErrDrift): // the plan has been printed
 		return exitDrift
 	case errors.As(err, &exit):
@@ -193,7 +196,7 @@ func (p *Program) report(cmd *cobra.Command, err error) int {
 		return ExitUsage
 	default:
 		fmt.Fprintf(p.Stderr, "jeton: %s\n", p.errorText(cmd, failureText(err)))
-		return exitFailed
+		return p.exitCode(err)
 	}
 }
 

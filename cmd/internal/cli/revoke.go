@@ -31,7 +31,10 @@ func (p *Program) RevokeTokens(ctx context.Context, c *Client, names []string) (
 
 // RevokeBatch is one step of RevokeTokens. A node of an earlier release gets a request for each token.
 func (c *Client) RevokeBatch(ctx context.Context, names []string) (found []bool, err error) {
-	if found, err = c.API.RevokeTokens(ctx, names); !HasCode(err, errcode.UnknownRoute) {
+	if found, err = c.API.RevokeTokens(MayNotChange(ctx), names); !HasCode(err, errcode.UnknownRoute) {
+		if slices.Contains(found, true) {
+			RecordChange(ctx)
+		}
 		return found, c.Explained(err)
 	}
 	for _, name := range names {

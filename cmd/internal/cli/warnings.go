@@ -26,6 +26,6 @@ func (w *nodeWarnings) print(label, warning string) {
 // WarnIncomplete prints a node's reasons why a list may lack something.
 func (p *Program) WarnIncomplete(reasons []string) {
 	for _, reason := range reasons {
-		p.Notef("warning: the list may be incomplete: %s", Visible(reason))
+		p.Partialf("warning: the list may be incomplete: %s", Visible(reason))
 	}
 }

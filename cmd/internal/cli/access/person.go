@@ -18,6 +18,8 @@ import (
 
 const nameHelp = "NAME is a local user or an SSO user. If it is ambiguous, see 'jeton user --help'."
 
+const leavesFileUsers = "This command leaves file users; delete those on each node with 'jeton users userdel'."
+
 // localFlag adds --local to a command that takes the NAME of nameHelp.
 func localFlag(cmd *cobra.Command) *bool {
 	return cmd.Flags().Bool("local", false, "NAME is a local user, even if a person has the same name")
@@ -86,7 +88,7 @@ func suggestPerson(ctx context.Context, c *cli.Client, name string, local bool, 
 		return err
 	}
 	if _, _, isPrincipal := person.Parse(name); isPrincipal {
-		return fmt.Errorf("the cluster remembers no person with the ID of %s; check the ID, and if they were deleted long ago, disable them at the provider", cli.Visible(name))
+		return cli.NotFound.Errorf("the cluster remembers no person with the ID of %s; check the ID, and if they were deleted long ago, disable them at the provider", cli.Visible(name))
 	}
 	var names []string
 	for p, failed := range c.API.People(ctx) {
@@ -96,7 +98,7 @@ func suggestPerson(ctx context.Context, c *cli.Client, name string, local bool, 
 		names = append(append(names, p.Name), p.EarlierNames...)
 	}
 	if meant := person.Meant(name, names); meant != "" {
-		return fmt.Errorf("nobody is named %s; did you mean %s? Somebody who was renamed or deleted long ago is not found under that name", cli.Visible(name), cli.Visible(meant))
+		return cli.NotFound.Errorf("nobody is named %s; did you mean %s? Somebody who was renamed or deleted long ago is not found under that name", cli.Visible(name), cli.Visible(meant))
 	}
 	if missing, ok := errors.AsType[*cli.MissingError](err); ok && strings.Contains(name, "@") {
 		missing.Advice = "Jeton knows a person only after they have signed in, so keep anybody else out at the provider"
@@ -163,7 +165,7 @@ var (
 	}
 	deleteUser = userChange{
 		verb: "delete", short: "Delete a user or a person",
-		long: "A person is signed out everywhere, but can sign in again. To keep them out, disable them too.",
+		long: "A person is signed out everywhere, but can sign in again. To keep them out, disable them too.\n" + leavesFileUsers,
 		user: (*jetonclient.Client).DeleteUser, person: (*jetonclient.Client).DeletePerson,
 	}
 )
@@ -171,7 +173,7 @@ var (
 // changePerson makes the change, and prints the result.
 func (change userChange) changePerson(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, who *jetonclient.Person) error {
 	if err := change.person(c.API, ctx, who.Username); cli.IsNotFound(err) {
-		return fmt.Errorf("%s was already deleted", cli.Visible(who.Name))
+		return cli.AlreadyGone(who.Username, fmt.Errorf("%s was already deleted", cli.Visible(who.Name)))
 	} else if err != nil {
 		return c.Explained(err)
 	}

@@ -51,7 +51,7 @@ func RoleCommand(p *cli.Program) *cobra.Command {
 		roleListCommand(p, &f),
 		roleShowCommand(p, &f),
 		roleWriteCommand(p, &f, record.Update),
-		roleDeleteCommand(p, &f),
+		p.Deletion(roleDeleteCommand(p, &f)),
 	)
 	f.Register(cmd.PersistentFlags())
 	return cmd
@@ -125,7 +125,7 @@ func roleDeleteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		err := c.Explained(c.API.DeleteRole(ctx, args[0]))
 		if errors.Is(err, jetonclient.ErrNotFound) {
-			err = c.Missing("role", args[0])
+			err = cli.AlreadyGone(args[0], c.Missing("role", args[0]))
 		}
 		if err != nil {
 			return err

@@ -36,7 +36,7 @@ oidc:NAME#ID, which 'jeton user list' shows, and a local user with --local.`,
 		userPasswordCommand(p, &f),
 		userChangeCommand(p, &f, enableUser),
 		userChangeCommand(p, &f, disableUser),
-		userChangeCommand(p, &f, deleteUser),
+		p.Deletion(userChangeCommand(p, &f, deleteUser)),
 		userLeftBehindCommand(p, &f),
 	)
 	f.Register(cmd.PersistentFlags())
@@ -215,7 +215,7 @@ func userListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		}
 		err := cli.Each(ctx, c, c.API.People, func(p jetonclient.Person) error { return add(listedPerson(p)) })
 		if peopleHidden(err) {
-			p.Notef("warning: people are not in this list: %v", err)
+			p.Partialf("warning: people are not in this list: %v", err)
 		}
 		if withoutPeople(err) || peopleHidden(err) {
 			err = nil
@@ -254,18 +254,36 @@ func userChangeCommand(p *cli.Program, f *cli.ClientFlags, change userChange) *c
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		principal := args[0]
 		person, err := findPerson(ctx, c, "jeton user "+change.verb, principal, *local)
+		gone := false
 		switch {
 		case err != nil:
 		case person != nil:
 			noteName(p, principal, person)
 			principal, err = person.Username, change.changePerson(ctx, p, c, output, person)
 		default:
-			err = changed(ctx, p, c, output, principal, change.verb+"d", change.user(c.API, ctx, principal))
+			err = change.user(c.API, ctx, principal)
+			gone = change.verb == deleteUser.verb && cli.IsNotFound(err)
+			err = changed(ctx, p, c, output, principal, change.verb+"d", err)
 		}
 		if err == nil && change.verb != enableUser.verb {
 			noteLeftBehind(ctx, p, c, principal)
 		}
-		return suggestPerson(ctx, c, args[0], *local, err)
+		if err = suggestPerson(ctx, c, args[0], *local, err); gone {
+			return userGone(ctx, c, args[0], *local, err)
+		}
+		return err
 	})
 	return cmd
+}
+
+// userGone returns the error of a deletion that has found no local user. missing says so.
+func userGone(ctx context.Context, c *cli.Client, name string, local bool, missing error) error {
+	if !local {
+		for _, err := range c.API.PeopleNamed(ctx, name) {
+			if peopleHidden(err) {
+				return cli.Denied.Errorf("no local user is named %s, and you may not see whether an SSO user is; if you mean a local user, add --local", cli.Visible(name))
+			}
+		}
+	}
+	return cli.AlreadyGone(name, fmt.Errorf("%w\n%s", missing, leavesFileUsers))
 }

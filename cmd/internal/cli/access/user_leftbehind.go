@@ -42,7 +42,7 @@ or --local for a user.`,
 		p.WarnIncomplete(left.Incomplete)
 		if name := person.Plain(args[0]); *local && len(left.Credentials) == 0 { // a node takes an unambiguous name on trust
 			if _, err := getUser(ctx, c, name); cli.IsMissing(err) {
-				return fmt.Errorf("no local user is named %s; check the spelling; if they were deleted, none of the records that you may see is theirs", cli.Visible(name))
+				return cli.NotFound.Errorf("no local user is named %s; check the spelling; if they were deleted, none of the records that you may see is theirs", cli.Visible(name))
 			}
 		}
 		return p.Print(output, left, cli.Text(leftBehindText(c, args[0], left)))
@@ -64,7 +64,9 @@ func noteLeftBehind(ctx context.Context, p *cli.Program, c *cli.Client, principa
 	if _, _, isPerson := person.Parse(principal); isPerson || len(left.Credentials) > 0 {
 		_, _ = io.WriteString(p.Stderr, leftBehindText(c, name, left))
 	}
-	p.WarnIncomplete(left.Incomplete)
+	for _, reason := range left.Incomplete { // unlike WarnIncomplete, this leaves the exit code alone
+		p.Notef("warning: the list may be incomplete: %s", reason)
+	}
 }
 
 func leftBehindText(c *cli.Client, name string, left jetonclient.LeftBehind) string {

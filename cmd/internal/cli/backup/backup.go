@@ -97,7 +97,13 @@ damaged backup is not kept.`,
 	}
 	cmd.Flags().StringVar(&passphraseFile, "passphrase-file", "", passphraseUsage)
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
-	cmd.PreRunE = func(_ *cobra.Command, args []string) error { return cli.CheckParentDir(args[0]) }
+	output := cli.OutputFlag(cmd.Flags())
+	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
+		if args[0] == "-" && output.Value == "json" {
+			return cli.UsageErrorf("the backup and -o json cannot both go to stdout: name a file, or leave out -o")
+		}
+		return cli.CheckParentDir(args[0])
+	}
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		var passphrase string
 		if passphraseFile != "" {
@@ -118,25 +124,38 @@ damaged backup is not kept.`,
 		if args[0] == "-" {
 			return saveToStdout(p, download)
 		}
-		return saveToFile(p, args[0], force, download)
+		return saveToFile(p, output, args[0], force, passphrase != "", download)
 	})
 	return cmd
 }
 
-func saveToFile(p *cli.Program, path string, force bool, download func(io.Writer) error) error {
+// savedBackup is the output of backup save -o json. The fields that backupInfo has too mean the same there.
+type savedBackup struct {
+	File        string `json:"file"`
+	Bytes       int64  `json:"bytes"`
+	Records     int    `json:"records"`
+	ClusterName string `json:"cluster_name"`
+	ClusterUUID string `json:"cluster_uuid"`
+	Index       uint64 `json:"index"`
+	Made        string `json:"made"`
+	CAKey       bool   `json:"ca_key"`
+}
+
+func saveToFile(p *cli.Program, output *cli.Choice, path string, force, withCAKey bool, download func(io.Writer) error) error {
 	meta, size, err := backup.WriteFile(path, force, download)
 	if errors.Is(err, backup.ErrFileExists) {
-		return fmt.Errorf("%w; nothing was written: use another name, or --force", err)
+		return cli.Conflict.Errorf("%w; nothing was written: use another name, or --force", err)
 	}
 	if errors.Is(err, localfile.ErrIncomplete) {
-		return fmt.Errorf("%w with 'jeton backup inspect', or save again", err)
+		return cli.Uncertain.Errorf("%w with 'jeton backup inspect', or save again", err)
 	}
 	if err := p.WarnIfNotDurable(err); err != nil {
 		return fmt.Errorf("no backup was saved: %w", err)
 	}
 	fmt.Fprintf(p.Stderr, "saved %s: %d bytes, %d records, log index %d of cluster %s\n", cli.Visible(path), size, meta.Counts.All(), meta.Index, cli.Visible(meta.ClusterName))
 	warnIfTooLarge(p, size)
-	return nil
+	saved := savedBackup{path, size, meta.Counts.All(), meta.ClusterName, meta.ClusterUUID, meta.Index, meta.MadeAt().Format(time.RFC3339), withCAKey}
+	return p.Print(output, saved, func(io.Writer) error { return nil })
 }
 
 // warnIfTooLarge reports a backup that cannot be restored. The backup is kept, because it may
@@ -144,6 +163,7 @@ func saveToFile(p *cli.Program, path string, force bool, download func(io.Writer
 func warnIfTooLarge(p *cli.Program, size int64) {
 	if err := backup.CheckSize(size); err != nil {
 		p.Warn([]string{"this backup cannot be restored: " + err.Error() + "; delete records that are not needed, and save again"})
+		p.Conclude(cli.Uncertain)
 	}
 }
 

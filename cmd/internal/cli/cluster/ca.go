@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -198,7 +197,7 @@ func confirmSwitch(ctx context.Context, p *cli.Program, c *cli.Client, ifReady, 
 	}
 	switch {
 	case ifReady:
-		return errors.New("nothing was changed, because not every guard and proxy is known to be ready: " + advice)
+		return cli.Conflict.Errorf("nothing was changed, because not every guard and proxy is known to be ready: %s", advice)
 	case !yes && cli.IsTerminalIn(p.Stdin) && cli.IsTerminal(p.Stderr):
 		return p.Confirm("Switch to the next CA anyway?", advice+", or skip the question with --yes")
 	}
@@ -221,7 +220,7 @@ func (w *caWaiter) rotate(ctx context.Context, timeout time.Duration) (err error
 		return err
 	}
 	if w.prepare && w.before.Stage != "idle" && w.before.Stage != "prepared" {
-		return errors.New("another rotation is in progress: `jeton ca status` shows what it waits for")
+		return cli.Conflict.Errorf("another rotation is in progress: `jeton ca status` shows what it waits for")
 	}
 	start := w.client.API.RotateCA
 	if w.prepare {

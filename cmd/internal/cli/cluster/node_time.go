@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -46,7 +45,7 @@ The command exits with 1 unless all members accept the time.`,
 			return nil
 		})
 		if err == nil && (len(result.Failed) > 0 || len(result.Accepted) == 0) {
-			return errors.New("not all members have accepted the time; 'jeton status' shows whether a hold remains")
+			return cli.Uncertain.Errorf("not all members have accepted the time; 'jeton status' shows whether a hold remains")
 		}
 		return err
 	})

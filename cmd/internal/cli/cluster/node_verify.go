@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -58,9 +57,9 @@ The largest group can be wrong. Read ` + damageRunbook + ` before you replace a 
 		case err != nil || v.Verified:
 			return err
 		case v.TimedOut:
-			return fmt.Errorf("the verification did not finish within %s; try again with a longer --timeout", timeout)
+			return cli.Uncertain.Errorf("the verification did not finish within %s; try again with a longer --timeout", timeout)
 		}
-		return errors.New("the verification failed; see " + damageRunbook)
+		return cli.No.Errorf("the verification failed; see %s", damageRunbook)
 	})
 	return cmd
 }

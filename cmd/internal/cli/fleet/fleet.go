@@ -139,7 +139,7 @@ forget their guards.`,
 		for _, id := range ids {
 			forgotten, err := c.API.ForgetInstance(ctx, id)
 			if errors.Is(err, client.ErrNotFound) {
-				err = fmt.Errorf("no instance that you manage has the ID %s; it may have returned, or been forgotten; see: %s", cli.Visible(id), c.Command("jeton fleet list", ""))
+				err = cli.NotFound.Errorf("no instance that you manage has the ID %s; it may have returned, or been forgotten; see: %s", cli.Visible(id), c.Command("jeton fleet list", ""))
 			}
 			if err != nil {
 				failures = append(failures, c.Explained(err))

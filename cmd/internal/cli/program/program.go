@@ -114,6 +114,7 @@ below /usr/share/doc/jeton.`,
 	})
 	root.Flags().Bool("version", false, "print the version") // cobra's own would also take -v, which elsewhere means verbose
 	root.SetVersionTemplate(versionLine(p))
+	p.OfferDetailedExitCodes(root)
 	return root
 }
 

@@ -4,13 +4,10 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -34,7 +31,7 @@ program. It has roles, and proves who it is with its tokens:
 		g.asking(accountWriteCommand(g, Update)),
 		accountEnableCommand(g, "enable", "Enable a service account and its tokens", true),
 		accountEnableCommand(g, "disable", "Disable a service account: no node accepts its tokens until it is enabled", false),
-		described(g.asking(g.delete("also revoke and delete its tokens and trusts; run it again if it is interrupted", g.deleteAccount)), "Delete a service account", ""),
+		accountDeleteCommand(g),
 	)
 }
 
@@ -120,6 +117,9 @@ func accountShowCommand(g *group) *cobra.Command {
 	var output *cli.Choice
 	cmd := g.onRecord("show", "Show one service account", func(ctx context.Context, c *cli.Client, name string) error {
 		s, err := describe[accountInfo](ctx, c, g.kind, name)
+		if cli.IsMissing(err) {
+			err = c.WhyNoAccount(ctx, name)
+		}
 		if err != nil {
 			return err
 		}
@@ -129,7 +129,7 @@ func accountShowCommand(g *group) *cobra.Command {
 		}
 		calls, err := callsOfAccount(ctx, c, name)
 		if err != nil {
-			g.p.Notef("warning: the services of this account are not shown: %v", err)
+			g.p.Partialf("warning: the services of this account are not shown: %v", err)
 		}
 		a := accountWithTrusts{infoOf(s), trusts, calls, fieldDetails(g.kind, s.JSON, "enabled", "roles", "description")}
 		return g.p.Print(output, a, func(w io.Writer) error { return cmp.Or(a.write(w), calls.write(w)) })
@@ -184,82 +184,4 @@ func accountEnableCommand(g *group, verb, short string, enabled bool) *cobra.Com
 		}
 		return verb + "d", err
 	})
-}
-
-// deleteAccount deletes an account. Without force, it must have no tokens and no trusts.
-func (g *group) deleteAccount(ctx context.Context, c *cli.Client, name string, force bool) error {
-	checked, err := g.dryRun(ctx, c, name, nil)
-	if err == nil && (force || checked.Tokens == nil) { // otherwise the node refuses
-		err = g.confirm(checked)
-	}
-	if err != nil {
-		return err
-	}
-	if force {
-		return g.deleteAccountAndTokens(ctx, c, name)
-	}
-	err = c.Explained(c.API.DeleteAccount(ctx, name))
-	if errors.Is(err, jetonclient.ErrNotFound) {
-		return c.Missing("account", name)
-	}
-	if !cli.IsStatus(err, http.StatusBadRequest) {
-		return err
-	}
-	const shown = 10
-	tokens, e := firstTokens(ctx, c, name, shown+1)
-	if e != nil {
-		return err
-	}
-	if trusts, _ := trustsOf(ctx, c, name); len(trusts) > 0 {
-		has := "trusts"
-		if len(tokens) > 0 {
-			has = "tokens and trusts"
-		}
-		return fmt.Errorf("account %s has %s; list the trusts with: %s; to delete it with them: %s", name, has, c.Command("jeton trust list", "", name), c.Command("jeton account delete", "--force", name))
-	}
-	if len(tokens) == 0 {
-		return err
-	}
-	if len(tokens) > shown {
-		tokens[shown] = "and more"
-	}
-	return fmt.Errorf("account %s has the tokens %s; to delete it with them: %s", name, strings.Join(tokens, ", "), c.Command("jeton account delete", "--force", name))
-}
-
-// deleteAccountAndTokens can be repeated after it was interrupted: no node accepts the tokens once
-// the account is deleted, but until they are deleted too, the account cannot be created again.
-func (g *group) deleteAccountAndTokens(ctx context.Context, c *cli.Client, name string) error {
-	deleted := c.Explained(c.API.DeleteRecord(ctx, jetonclient.AccountKind, name, jetonclient.DeleteOptions{Force: true}))
-	if deleted != nil && !cli.IsNotFound(deleted) {
-		return deleted
-	}
-	switch count, err := g.deleteTokens(ctx, c, name); {
-	case err != nil:
-		return fmt.Errorf("account %s is deleted and no node accepts its tokens, but some of them may be left: %w; delete them with: %s", name, err, c.Command("jeton account delete", "--force", name))
-	case deleted != nil && count == 0:
-		return c.Missing("account", name)
-	}
-	return nil
-}
-
-// deleteTokens deletes the account's index tokens, and returns how many there were.
-func (g *group) deleteTokens(ctx context.Context, c *cli.Client, account string) (count int, err error) {
-	var names []string
-	err = c.TokenNames(ctx, account, nil, func(name string) bool {
-		names = append(names, account+"/"+name)
-		return true
-	})
-	if err == nil {
-		_, err = g.p.RevokeTokens(ctx, c, names)
-	}
-	return len(names), err
-}
-
-// firstTokens returns the names of up to n index tokens of the account.
-func firstTokens(ctx context.Context, c *cli.Client, account string, n int) (names []string, err error) {
-	err = c.TokenNames(ctx, account, nil, func(name string) bool {
-		names = append(names, name)
-		return len(names) < n
-	})
-	return names, err
 }

@@ -180,14 +180,14 @@ func awaitFetch(ctx context.Context, c *cli.Client, name string, before trust.Ke
 			return nil
 		}
 	}
-	return fmt.Errorf("the leader has not fetched the keys of %s yet; see the result with: %s", name, c.Command("jeton issuer show", "", name))
+	return cli.Uncertain.Errorf("the leader has not fetched the keys of %s yet; see the result with: %s", name, c.Command("jeton issuer show", "", name))
 }
 
 func deleteIssuer(ctx context.Context, c *cli.Client, name string, force bool) error {
 	err := deleteRecord(ctx, c, resource.Issuers, name, force)
 	if cli.IsStatus(err, http.StatusBadRequest) {
 		if i, e := getIssuer(ctx, c, name); e == nil && i.Trusts > 0 {
-			return fmt.Errorf("issuer %s has trusts; list them with: %s; to delete it with them: %s",
+			return cli.Conflict.Errorf("issuer %s has trusts; list them with: %s; to delete it with them: %s",
 				name, c.Command("jeton trust list", "--issuer "+name), c.Command("jeton issuer delete", "--force", name))
 		}
 	}

@@ -40,6 +40,11 @@ func kindCommand(p *cli.Program, kind *resource.Kind) *cobra.Command {
 		build = plainCommand
 	}
 	cmd := build(g)
+	for _, below := range cmd.Commands() {
+		if below.Name() == "delete" {
+			p.Deletion(below)
+		}
+	}
 	g.flags.Register(cmd.PersistentFlags())
 	return cmd
 }
@@ -130,7 +135,7 @@ func (g *group) delete(forceUsage string, remove func(ctx context.Context, c *cl
 func deleteRecord(ctx context.Context, c *cli.Client, kind *resource.Kind, name string, force bool) error {
 	err := c.Explained(c.API.DeleteRecord(ctx, clientKind(kind), name, jetonclient.DeleteOptions{Force: force}))
 	if cli.IsNotFound(err) {
-		return unlisted(c, kind, name)
+		return cli.AlreadyGone(name, unlisted(c, kind, name))
 	}
 	return err
 }
@@ -140,6 +145,9 @@ func deleteRecord(ctx context.Context, c *cli.Client, kind *resource.Kind, name 
 func (g *group) gone(ctx context.Context, c *cli.Client, name string, err error) error {
 	if !cli.IsMissing(err) && !errors.Is(err, errNoRule) {
 		return err
+	}
+	if g.kind == resource.Accounts {
+		err = c.WhyNoAccount(ctx, name)
 	}
 	var r jetonclient.Revocations
 	r.Accounts, r.Services, r.All = g.kind.Revokes(name)

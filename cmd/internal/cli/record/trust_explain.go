@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -60,9 +59,9 @@ The exit code is 1 if the JWT is refused both ways, or passes only as another ac
 		switch {
 		case e.Exchange.Accepted:
 		case !e.Bearer.Accepted:
-			return errors.New("the JWT is refused")
+			return cli.No.Errorf("the JWT is refused")
 		case len(args) == 1 && e.Bearer.Account != args[0]:
-			return fmt.Errorf("the JWT is refused for %s", args[0])
+			return cli.No.Errorf("the JWT is refused for %s", args[0])
 		}
 		return nil
 	})

@@ -3,7 +3,6 @@ package record
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -61,7 +60,7 @@ func (w *Writing) Expected(kind, name string, lookup error) (result string, err 
 	case cli.IsMissing(lookup):
 		return "created", nil
 	case lookup == nil && !w.Replace:
-		return "", fmt.Errorf("%s %s already exists; change it with '%s update', or choose another name", kind, cli.Visible(name), cli.CommandOf(kind))
+		return "", cli.Conflict.Errorf("%s %s already exists; change it with '%s update', or choose another name", kind, cli.Visible(name), cli.CommandOf(kind))
 	}
 	return "replaced", lookup
 }

@@ -104,6 +104,9 @@ three:
 	f.Register(cmd.Flags())
 	cmd.RunE = p.WithWaitingClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		h, err := waitHealth(ctx, p, c, waitFor{status.Value, nodes}, timeout)
+		if h.Status == "red" {
+			p.Conclude(cli.No)
+		}
 		if h.Status != "" {
 			err = errors.Join(err, printHealth(p, output, h))
 		}
@@ -161,7 +164,7 @@ func healthTimeoutError(want waitFor, timeout time.Duration, last jetonclient.He
 	if last.Jeton.Reason != "" {
 		is += " (" + cli.Visible(last.Jeton.Reason) + ")"
 	}
-	return fmt.Errorf("the cluster is not %s after %s, but %s: 'jeton node list' shows what is missing", want, timeout, is)
+	return cli.No.Errorf("the cluster is not %s after %s, but %s: 'jeton node list' shows what is missing", want, timeout, is)
 }
 
 func printHealth(p *cli.Program, output *cli.Choice, h jetonclient.Health) error {

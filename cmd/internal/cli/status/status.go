@@ -36,6 +36,8 @@ type clusterStatus struct {
 	Notes    []string                   `json:"notes,omitempty"`
 	Findings finding.List               `json:"findings"`
 	Services map[string]finding.Verdict `json:"services"`
+
+	incomplete bool // a finding says which parts could not be read
 }
 
 // maxExpiring bounds the expiring tokens with --all and in JSON.
@@ -52,7 +54,8 @@ within 30 days.
 The text has at most 60 lines. If more would be needed, similar findings are grouped,
 and long lists are replaced by a count. --all and -o json show every node and finding.
 
-The exit code is 0 whatever the status is. Use 'jeton health' in scripts.`,
+The exit code is 0 whatever the status is. With --detailed-exit-codes, it is 8 if a finding is
+critical, or else 7 if a part could not be read. To wait for a status, use 'jeton health'.`,
 		Args: cobra.NoArgs,
 	}
 	all := cmd.Flags().Bool("all", false, "do not shorten the text")
@@ -62,6 +65,11 @@ The exit code is 0 whatever the status is. Use 'jeton health' in scripts.`,
 		s, err := getStatus(ctx, c, *all || output.Value == "json")
 		if err != nil {
 			return err
+		}
+		if len(s.Findings.Of(finding.Critical)) > 0 {
+			p.Conclude(cli.No)
+		} else if s.incomplete {
+			p.Conclude(cli.Uncertain)
 		}
 		return p.Print(output, s, func(w io.Writer) (err error) {
 			if *all {
@@ -95,6 +103,7 @@ func getStatus(ctx context.Context, c *cli.Client, all bool) (clusterStatus, err
 			g.Facts.Failed(finding.OfTokens, err.Error())
 		}
 	}
+	s.incomplete = len(g.Facts.Unread) > 0
 	report := c.Assess(g.Facts)
 	s.Findings, s.Services, s.Guards = report.Findings, report.Services, record.CountGuards(g.Facts.Guards)
 	for _, f := range s.Findings {

@@ -25,7 +25,7 @@ func TokenCommand(p *cli.Program) *cobra.Command {
 		cli.Named(tokenShowCommand(p, &f)),
 		cli.Named(tokenRotateCommand(p, &f)),
 		tokenRenewCommand(p, &f),
-		orByNames(p, &f, orByValue(p, &f, cli.Named(tokenRevokeCommand(p, &f)))),
+		tokenRevokeCommand(p, &f),
 		orByValue(p, &f, tokenInspectCommand(p, &f)),
 		tokenImportCommand(p, &f),
 	)
@@ -71,13 +71,16 @@ one machine makes the secret itself.`,
 			return token, c.Explained(err)
 		})
 		if errors.Is(err, jetonclient.ErrExists) && len(args) == 2 {
-			err = fmt.Errorf("token %s/%s already exists; give it a new secret with: %s", args[0], args[1], findToken(ctx, c, args[0], args[1]).rotateCommand(c, enroll.wanted))
+			err = cli.Conflict.Errorf("token %s/%s already exists; give it a new secret with: %s", args[0], args[1], findToken(ctx, c, args[0], args[1]).rotateCommand(c, enroll.wanted))
 		}
 		if err != nil {
 			return cli.MissingOr(ctx, err, c.Account, args[0])
 		}
 		noteRenewsForever(p, expires, token)
 		defer p.WarnDisabled(ctx, c, args[0]) // the secret must not wait for another request
+		if len(args) == 2 {
+			defer warnAboutNamesake(ctx, p, c, args[0]+"/"+args[1])
+		}
 		return printToken(p, c, output, "created", args[0], token)
 	}))
 	return cmd
@@ -170,7 +173,7 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 		err = cli.MissingOr(ctx, err, c.Account, args[0])
 		switch revoked := (jetonclient.Revocations{Accounts: args[:1]}); {
 		case cli.IsStatus(err, http.StatusNotFound):
-			return p.Gone(ctx, c, revoked, fmt.Errorf("token %s/%s does not exist; check the name in 'jeton token list', or create it with: %s", args[0], args[1], c.Command("jeton token create", enrollFlag(enroll.wanted), args...)))
+			return p.Gone(ctx, c, revoked, cli.NotFound.Errorf("token %s/%s does not exist; check the name in 'jeton token list', or create it with: %s", args[0], args[1], c.Command("jeton token create", enrollFlag(enroll.wanted), args...)))
 		case cli.IsMissing(err):
 			return p.Gone(ctx, c, revoked, err)
 		case err != nil:
@@ -186,40 +189,6 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 		}
 		return nil
 	}))
-	return cmd
-}
-
-const fileTokenAdvice = "a file token is deleted on its node, with 'jeton service-tokens delete'"
-
-func tokenRevokeCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:     "revoke ACCOUNT/NAME",
-		Aliases: []string{"delete"},
-		Short:   "Revoke (delete) a token permanently, on all nodes",
-		Long: `Revoke a token permanently, on all nodes: by its name, or with --value-file by its secret.
-
-    jeton token revoke shop/web/host1
-
-If the file has the previous secret of a rotation, only that is revoked. So to keep a leaked token's
-callers running, rotate it, give them the new secret, and then revoke the leaked one. For an enrolled
-machine, rotate the token with --enroll, and enroll the machine again.
-
---names-file revokes a list, such as the output of 'jeton token list --unused 90d'. If its names
-lack the account, give ACCOUNT as the argument. A malformed or forbidden row changes nothing.`,
-		Args: cli.AccountAndNameArgs,
-	}
-	output := cli.OutputFlag(cmd.Flags())
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		name := args[0] + "/" + args[1]
-		err := cli.MissingOr(ctx, c.Explained(c.API.RevokeToken(ctx, args[0], args[1])), c.Account, args[0])
-		if cli.IsNotFound(err) {
-			return fmt.Errorf("there is no token %s in the cluster (%s); list the tokens with: %s", name, fileTokenAdvice, c.Command("jeton token list", "", args[0]))
-		}
-		if err != nil {
-			return err
-		}
-		return p.Changed(output, name, "revoked")
-	})
 	return cmd
 }
 

@@ -48,7 +48,7 @@ a file token whose entries differ shows "differs #N". Nodes with the same number
 		for _, n := range nodes {
 			defer n.stop()
 			if !n.answers {
-				p.Notef("jeton: no response from %s: %v", n.name, n.err)
+				p.Partialf("jeton: no response from %s: %v", n.name, n.err)
 			}
 		}
 		if !slices.ContainsFunc(nodes, func(n *nodeView) bool { return n.answers }) {

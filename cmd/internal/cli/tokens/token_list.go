@@ -148,6 +148,9 @@ func listTokensOf(ctx context.Context, p *cli.Program, c *cli.Client, output *cl
 	}
 	if err = list.explained(ctx, err); err == nil && asked.Failed > 0 {
 		p.Notef("jeton: %d of %d nodes did not answer; their file tokens are missing from this list", asked.Failed, asked.Total)
+		if selected.NamesBuiltIn() {
+			p.Conclude(cli.Uncertain)
+		}
 		if list.JSON != nil {
 			list.JSON.Close()
 			err = list.JSON.Value("failed_nodes", asked.Failed)
@@ -203,7 +206,7 @@ func listImported(ctx context.Context, p *cli.Program, c *cli.Client, output *cl
 
 func noteMissingUses(p *cli.Program, nodes []string) {
 	if len(nodes) > 0 {
-		p.Notef("warning: no answer from %s, so uses there in the last minute are missing", cli.Visible(strings.Join(nodes, ", ")))
+		p.Partialf("warning: no answer from %s, so uses there in the last minute are missing", cli.Visible(strings.Join(nodes, ", ")))
 	}
 }
 

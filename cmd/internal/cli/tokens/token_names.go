@@ -38,13 +38,19 @@ func orByNames(p *cli.Program, f *cli.ClientFlags, cmd *cobra.Command) *cobra.Co
 			return err
 		}
 		list, err := readNames(text, strings.Join(args, ""))
-		if err == nil {
-			err = list.checkPermitted(ctx, c)
-		}
 		if err != nil {
 			return fmt.Errorf("nothing was revoked: %w", err)
 		}
-		return list.revoke(ctx, p, c, &cli.Choice{Value: cmd.Flag("output").Value.String()})
+		if list.foreign != nil {
+			p.Notef("warning: Jeton did not write %s, and ignores it: every row is revoked, whatever it says there; to keep a token, remove its row", list.foreignColumns())
+		}
+		if dryRun, _ := cmd.Flags().GetBool("dry-run"); dryRun { // the command has the flag
+			return list.preview(ctx, p, c, cli.OutputOf(cmd))
+		}
+		if err := list.checkPermitted(ctx, c); err != nil {
+			return fmt.Errorf("nothing was revoked: %w", err)
+		}
+		return list.revoke(ctx, p, c, cli.OutputOf(cmd), cli.IgnoresNotFound(cmd))
 	})
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *file == "" {
@@ -78,22 +84,49 @@ func (l nameList) checkPermitted(ctx context.Context, c *cli.Client) error {
 	return nil
 }
 
-func (l nameList) revoke(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice) error {
-	found, err := p.RevokeTokens(ctx, c, l.names)
+// ownLast returns the names in the order of their revocation. If the caller's own token came first, the next batch
+// would be refused. The other tokens of its account precede it, because an access token does not name its parent.
+func (l nameList) ownLast(ctx context.Context, c *cli.Client) []string {
+	me, _ := c.API.WhoAmI(ctx) // without an answer, the order stays
+	rank := func(name string) int {
+		switch {
+		case name == me.Username+"/"+me.Token:
+			return 2
+		case path.Dir(name) == me.Username:
+			return 1
+		}
+		return 0
+	}
+	return slices.SortedStableFunc(slices.Values(l.names), func(a, b string) int { return rank(a) - rank(b) })
+}
+
+func (l nameList) revoke(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, ignoreNotFound bool) error {
+	names := l.ownLast(ctx, c)
+	survivors := warnAboutSurvivors(ctx, p, c, names) // afterwards, the caller's credential may be revoked
+	found, err := p.RevokeTokens(ctx, c, names)
 	if err != nil {
-		return fmt.Errorf("%w\nat least %d of %d names are done; run the same command again for the rest, with other credentials if the list has your own token", err, len(found), len(l.names))
+		return fmt.Errorf("%w\nat least %d of %d names are done; for the rest, run the command again now with --ignore-not-found, or later with a fresh list", err, len(found), len(names))
 	}
 	var missing []keyfile.RowError
-	for i, name := range l.names {
+	for i, name := range names {
 		if !found[i] {
 			missing = append(missing, keyfile.RowError{Line: l.lines[name], Reason: "there is no such token in the cluster"})
 		}
 	}
+	slices.SortFunc(missing, func(a, b keyfile.RowError) int { return a.Line - b.Line })
 	noteRows(p, "", missing)
 	revoked := len(found) - len(missing)
 	err = p.Print(output, map[string]int{"revoked": revoked, "not_found": len(missing)}, cli.Text(fmt.Sprintf("%d revoked, %d not found\n", revoked, len(missing))))
-	if err == nil && missing != nil {
-		err = errors.New("unless those tokens were revoked earlier, check their names in 'jeton token list' (" + fileTokenAdvice + ")")
+	switch {
+	case err != nil:
+		return err
+	case survivors && ignoreNotFound:
+		return errSurvivor
+	case missing == nil:
+		return nil
+	case ignoreNotFound:
+		p.Notef("note: those rows are ignored because of --ignore-not-found")
+		return nil
 	}
-	return err
+	return cli.NotFound.Errorf("unless those tokens were revoked earlier, check their names in 'jeton token list' (%s)", fileTokenAdvice)
 }

@@ -5,11 +5,18 @@ import (
 	"encoding/csv"
 	"errors"
 	"io"
+	"iter"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
+	"time"
 
+	"jeton/cmd/internal/cli"
+	"jeton/internal/finding"
 	"jeton/security/keyfile"
 	"jeton/security/token"
 )
@@ -18,6 +25,24 @@ import (
 type nameList struct {
 	names []string
 	lines map[string]int
+
+	created map[string]time.Time // from the column creation, for the rows that have it
+	foreign map[int]string       // the heading of each column that Jeton did not write, by its index
+}
+
+// byAccount yields each account with its names, in the order of the accounts.
+func byAccount(names []string) iter.Seq2[string, []string] {
+	grouped := map[string][]string{}
+	for _, name := range names {
+		grouped[path.Dir(name)] = append(grouped[path.Dir(name)], name)
+	}
+	return func(yield func(string, []string) bool) {
+		for _, account := range slices.Sorted(maps.Keys(grouped)) {
+			if !yield(account, grouped[account]) {
+				return
+			}
+		}
+	}
 }
 
 func (l *nameList) add(name string, line int) {
@@ -45,6 +70,7 @@ func readNames(text, account string) (list nameList, err error) {
 	r := csv.NewReader(strings.NewReader(text))
 	r.Comma, r.Comment, r.FieldsPerRecord, r.TrimLeadingSpace = separator, comment, -1, separator != '\t'
 	var header []string
+	list.created = map[string]time.Time{}
 	for {
 		cells, err := r.Read()
 		if errors.Is(err, io.EOF) {
@@ -57,6 +83,11 @@ func readNames(text, account string) (list nameList, err error) {
 		switch columns, whole := asHeader(cells), strings.TrimSpace(strings.Join(cells, "")); {
 		case columns != nil:
 			header = columns
+			for i, heading := range header {
+				if heading != "" && !slices.Contains(ownColumns(), heading) {
+					list.addForeign(i, heading)
+				}
+			}
 		case whole == "", line == 1 && (whole == "sep=" || strings.EqualFold(whole, "name")): // Excel's hint, or one column's header
 		default:
 			name, err := nameIn(cells, header, account)
@@ -64,8 +95,60 @@ func readNames(text, account string) (list nameList, err error) {
 				return list, keyfile.RowError{Line: line, Reason: err.Error()}
 			}
 			list.add(name, line)
+			if separator != ' ' { // a table's cells have spaces
+				list.readOtherCells(name, cells, header)
+			}
 		}
 	}
+}
+
+// ownColumns has the headings of token list in lower case, and each word of them.
+var ownColumns = sync.OnceValue(func() (columns []string) {
+	for _, cell := range (TokenInfo{}).Cells() {
+		columns = append(columns, cell[0])
+	}
+	for _, heading := range TokenHeader {
+		heading = strings.ToLower(strings.TrimSuffix(heading, cli.OptionalColumn))
+		columns = append(append(columns, heading), strings.Fields(heading)...)
+	}
+	return columns
+})
+
+// readOtherCells notes a row's time of creation, and the columns in which a reviewer may have marked the row.
+func (l *nameList) readOtherCells(name string, cells, header []string) {
+	for i, cell := range cells {
+		switch cell = strings.TrimSpace(cell); {
+		case cell == "", header == nil && i < len(TokenInfo{}.Cells()):
+		case i >= len(header):
+			l.addForeign(i, "")
+		case header[i] == "creation":
+			if created, err := time.Parse(time.RFC3339, cell); err == nil {
+				l.created[name] = created
+			}
+		case header[i] == "":
+			l.addForeign(i, "")
+		}
+	}
+}
+
+func (l *nameList) addForeign(index int, heading string) {
+	if l.foreign == nil {
+		l.foreign = map[int]string{}
+	}
+	l.foreign[index] = heading
+}
+
+// foreignColumns names the first few columns that Jeton did not write.
+func (l nameList) foreignColumns() string {
+	var columns []string
+	for _, index := range slices.Sorted(maps.Keys(l.foreign)) {
+		if heading := l.foreign[index]; heading != "" {
+			columns = append(columns, "the column "+cli.QuoteValue(heading))
+		} else {
+			columns = append(columns, "column "+strconv.Itoa(index+1))
+		}
+	}
+	return finding.SomeOf(columns)
 }
 
 // asHeader returns the columns in lower case, or nil unless the cells are the header of a list of tokens.

@@ -27,7 +27,7 @@ type tokenOutput struct {
 
 func tokenOutputFlags(flags *pflag.FlagSet) *tokenOutput {
 	o := &tokenOutput{format: cli.OutputFlag(flags, "value"), flags: flags}
-	flags.StringVar(&o.path, "output-file", "", "write to this `file` instead of stdout, in one step and with mode 0600; after a failure the file is unchanged")
+	flags.StringVar(&o.path, "output-file", "", "write the secret, or with -o json the whole JSON, to this `file` instead of stdout, in one step and with mode 0600; after a failure the file is unchanged")
 	return o
 }
 
@@ -40,6 +40,9 @@ func (o *tokenOutput) reserving(p *cli.Program, yes *bool, run func(context.Cont
 			return cli.UsageErrorf("--output-file is empty: name a file, or - for stdout")
 		case o.path == "" || o.path == "-":
 			return run(ctx, c, args)
+		}
+		if o.format.Value == "json" {
+			p.Notef("warning: with -o json, %s gets JSON, which guards, proxies and --token-file cannot use as a token; for only the secret, leave out -o json", o.path)
 		}
 		if held := foreignContent(ctx, c, o.path, args[0]); held != "" {
 			warning := "this command overwrites " + o.path + ", which has " + held

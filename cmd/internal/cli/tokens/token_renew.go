@@ -66,12 +66,15 @@ With --identity, the command also updates the directory when the cluster's CA or
 		if !errors.Is(caErr, jetonclient.ErrUnavailable) {
 			addressErr = updateAddresses(cmd.Context(), p, &dir, c)
 		}
-		result, err := renewal.Renew(cmd.Context(), c.API, *path)
+		result, err := renewal.Renew(cli.MayNotChange(cmd.Context()), c.API, *path)
+		if result.Renewed {
+			cli.RecordChange(cmd.Context())
+		}
 		switch {
 		case errors.Is(err, jetonclient.ErrUnauthenticated) && dir.Repair() != "":
-			return fmt.Errorf("the cluster refuses this machine's token; %s", dir.Repair())
+			return cli.Denied.Errorf("the cluster refuses this machine's token; %s", dir.Repair())
 		case errors.Is(err, jetonclient.ErrUnauthenticated):
-			return fmt.Errorf("the token in %s has expired, was revoked or rotated, is missing from a restored backup, or its account is disabled; get a new secret with 'jeton token rotate --output-file'", *path)
+			return cli.Denied.Errorf("the token in %s has expired, was revoked or rotated, is missing from a restored backup, or its account is disabled; get a new secret with 'jeton token rotate --output-file'", *path)
 		case err != nil:
 			return c.Explained(err)
 		case !result.Renewable:

@@ -3,7 +3,6 @@ package tokens
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -30,16 +29,20 @@ Uses are recorded by the hour, and shown after about a minute.`,
 		}
 		var found *TokenInfo
 		asked, err := tokensOf(ctx, c, args[0], args[0]+"/"+args[1], func(t TokenInfo) error {
-			if t.Name == args[1] && found == nil { // the cluster's token comes before a file token of the same name
+			switch {
+			case t.Name != args[1]:
+			case found == nil:
 				found = &t
+			default: // the cluster's token comes before a file token of the same name
+				p.Notef("warning: %s", t.namesakeText())
 			}
 			return nil
 		})
 		switch {
 		case err != nil:
 			return err
-		case found == nil && asked.Failed > 0:
-			return fmt.Errorf("the cluster has no token %s/%s, but %d of %d nodes did not answer, and may have it in their files", args[0], args[1], asked.Failed, asked.Total)
+		case found == nil && asked.Failed > 0 && cli.Selection(args[0]).NamesBuiltIn():
+			return cli.Uncertain.Errorf("the cluster has no token %s/%s, but %d of %d nodes did not answer, and may have it in their files", args[0], args[1], asked.Failed, asked.Total)
 		case found == nil:
 			return cmp.Or[error](c.MissingAccount(ctx, args[0]), &cli.MissingError{Kind: "token", Name: args[0] + "/" + args[1], Advice: "list those that do with: " + c.Command("jeton token list", "", args[0])})
 		}

@@ -27,6 +27,10 @@ func orByValue(p *cli.Program, f *cli.ClientFlags, cmd *cobra.Command) *cobra.Co
 		switch {
 		case *path != "" && len(args) > 0:
 			return errors.New("--value-file takes the place of the arguments: leave them out")
+		case *path != "" && cli.IgnoresNotFound(cmd):
+			return errors.New("--value-file refuses --ignore-not-found, because a truncated secret is not found either; revoke the token by its name")
+		case *path != "" && cmd.Flags().Changed("dry-run"):
+			return errors.New("--value-file has no dry run; to see whose secret it is, use 'jeton token inspect --value-file'")
 		case *path != "":
 			return nil
 		case len(args) == 1 && looksLikeValue(args[0]):
@@ -35,7 +39,7 @@ func orByValue(p *cli.Program, f *cli.ClientFlags, cmd *cobra.Command) *cobra.Co
 		return checkNames(cmd, args)
 	}
 	byValue := p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		return byValue(ctx, p, c, cmd.Name(), *path, &cli.Choice{Value: cmd.Flag("output").Value.String()})
+		return byValue(ctx, p, c, cmd.Name(), *path, cli.OutputOf(cmd))
 	})
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if *path == "" {
@@ -68,9 +72,12 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 	if verb == "inspect" {
 		ask = c.API.InspectToken
 	}
-	f, err := ask(ctx, jetonclient.Secret(value))
+	f, err := ask(cli.MayNotChange(ctx), jetonclient.Secret(value))
 	if err != nil {
 		return c.Explained(err)
+	}
+	if f.Revoked && verb == "revoke" {
+		cli.RecordChange(ctx)
 	}
 	if err := p.Print(output, f, cli.Text(findingText(f, verb == "inspect"))); err != nil {
 		return err
@@ -82,11 +89,11 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 	adviseAboutHolder(p, c, f)
 	switch {
 	case !f.Found && f.Advice != "":
-		return fmt.Errorf("some nodes did not answer, and may have this token; %s", cli.Visible(f.Advice))
+		return cli.Uncertain.Errorf("some nodes did not answer, and may have this token; %s", cli.Visible(f.Advice))
 	case !f.Found:
-		return errors.New("no token that you may see has this secret: it is already revoked, has expired, is incomplete, or belongs to another team or cluster")
+		return cli.NotFound.Errorf("no token that you may see has this secret: it is already revoked, has expired, is incomplete, or belongs to another team or cluster")
 	case f.Advice != "" && verb == "revoke":
-		return errors.New(cli.Visible(f.Advice))
+		return cli.Uncertain.Errorf("%s", cli.Visible(f.Advice))
 	case f.Advice != "":
 		p.Notef("%s", cli.Visible(f.Advice))
 	}

@@ -12,3 +12,13 @@ const (
 	IO     = 74
 	Config = 78
 )
+
+// These need --detailed-exit-codes.
+const (
+	NotFound    = 3
+	Denied      = 4
+	Conflict    = 5
+	Unavailable = 6
+	Uncertain   = 7
+	No          = 8
+)
