@@ -11,7 +11,6 @@ import (
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/programtest"
-	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 )
 
@@ -51,8 +50,8 @@ func TestAFrozenFirstNodeIsPassedOver(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		frozen := testkit.Listen(t, "127.0.0.1:0")
-		a := commandtest.NewStub(t, map[string]string{"DELETE " + story.Credentials + "/token/t": `{"found":true}`})
-		a.Run(t, "token", "revoke", "elastic/fleet-server", "t", "--url", "http://"+frozen.Addr().String()+","+a.URL).Expect(t, exit.OK, "elastic/fleet-server/t was revoked\n", "")
+		a := commandtest.NewStub(t, map[string]string{"DELETE /_security/service/shop/web/credential/token/t": `{"found":true}`})
+		a.Run(t, "token", "revoke", "shop/web", "t", "--url", "http://"+frozen.Addr().String()+","+a.URL).Expect(t, exit.OK, "shop/web/t was revoked\n", "")
 	})
 }
 

@@ -75,6 +75,12 @@ var guides = []guide{
 	},
 	{page: "access/users.md"},
 	{
+		page: "operate/scripts.md",
+		setup: `jeton account create shop/web; for host in host1 host2 host3; do jeton token create shop/web/$host; done
+			jeton token list shop -o csv >unused.csv`,
+		before: map[string]string{"--dry-run": "sleep 1; jeton token revoke shop/web/host3; jeton token create shop/web/host3"}, // the CSV has whole seconds
+	},
+	{
 		page:     "operate/node-credentials.md",
 		setup:    `echo kims-password >kim.txt; mkdir etc; ln -s "$DEV_DIR/node0/config" etc/jeton`,
 		leaveOut: []string{"--all-nodes"}, // needs three nodes

@@ -27,7 +27,7 @@ func TestUnusedTokensAreRevokedFromEveryFormOfTheirList(t *testing.T) {
 		for _, c := range []struct{ list, account string }{{"a/one", "a/one"}, {"b", ""}, {"c/csv -o csv", ""}, {"--imported -o csv", ""}} {
 			piped := admin.Input(admin.Succeeds("token list --unused 1h " + c.list).Stdout)
 			piped.Succeeds("token revoke --names-file - "+c.account, "1 revoked, 0 not found")
-			piped.Exits(exit.Failed, "token revoke --names-file - "+c.account, "0 revoked, 1 not found", "row 2: there is no such token", "service-tokens delete")
+			piped.Exits(exit.Failed, "token revoke --names-file - "+c.account, "0 revoked, 1 not found", "row 2: there is no such token")
 		}
 		admin.Input(admin.Must("token", "list", "--unused", "1h")).Succeeds("token revoke --names-file - -o json", `"revoked": 0`)
 		story.WantStatus(t, http.StatusOK, admin.Node.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(kept)), "the new token")

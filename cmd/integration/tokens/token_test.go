@@ -129,6 +129,7 @@ func TestRevokingAnAbsentTokenFails(t *testing.T) {
 	a := commandtest.NewStub(t, map[string]string{
 		"DELETE " + story.Credentials + "/token/token1": `{"found":true}`,
 		"DELETE " + story.Credentials + "/token/gone":   `404 {"found":false}`,
+		"GET " + story.Credentials:                      `{"tokens":{}}`,
 	})
 	a.Run(t, "token", "revoke", "elastic/fleet-server", "token1").Expect(t, exit.OK, "elastic/fleet-server/token1 was revoked\n", "")
 	a.Run(t, "token", "revoke", "elastic/fleet-server", "gone").Expect(t, exit.Failed, "", "jeton: there is no token elastic/fleet-server/gone in the cluster")

@@ -128,5 +128,5 @@ func (l nameList) revoke(ctx context.Context, p *cli.Program, c *cli.Client, out
 		p.Notef("note: those rows are ignored because of --ignore-not-found")
 		return nil
 	}
-	return cli.NotFound.Errorf("unless those tokens were revoked earlier, check their names in 'jeton token list' (%s)", fileTokenAdvice)
+	return cli.NotFound.Errorf("unless those tokens were revoked earlier, check their names in 'jeton token list'")
 }

@@ -47,7 +47,7 @@ func setOf(names []string) map[string]bool {
 
 // namesakeText says where a file token works, and how to delete it.
 func (t TokenInfo) namesakeText() string {
-	return fmt.Sprintf("%s is also a file token on %s, which revoking the name does not end; delete it on each of those nodes with: jeton service-tokens delete %s %s",
+	return fmt.Sprintf("a file token named %s works on %s, and 'jeton token revoke' does not end it; delete it on each of those nodes with: jeton service-tokens delete %s %s",
 		t.qualifiedName(), strings.Join(t.Nodes, ", "), t.ServiceAccount, t.Name)
 }
 

@@ -64,7 +64,7 @@ func (l nameList) preview(ctx context.Context, p *cli.Program, c *cli.Client, ou
 	}
 	p.Notef("%d would be revoked, %d not found; nothing was changed", len(existing), len(l.names)-len(existing))
 	if newer > 0 {
-		p.Notef("warning: %d of these tokens were created again after the list was made; to keep them, remove their rows or make a fresh list", newer)
+		p.Notef("warning: %d of these tokens are newer than the list; to keep them, remove their rows or make a fresh list", newer)
 	}
 	if undated > 0 {
 		p.Notef("note: %d rows lack the column creation as 'jeton token list -o csv' writes it, so a token that was created again is not marked", undated)

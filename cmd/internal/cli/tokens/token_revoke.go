@@ -10,8 +10,6 @@ import (
 	"jeton/cmd/internal/cli"
 )
 
-const fileTokenAdvice = "a file token is deleted on its node, with 'jeton service-tokens delete'"
-
 func tokenRevokeCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "revoke ACCOUNT/NAME",
@@ -43,7 +41,7 @@ then warns, and with --ignore-not-found it fails.`,
 		var result error
 		switch err := c.Explained(c.API.RevokeToken(ctx, args[0], args[1])); {
 		case cli.IsNotFound(err):
-			missing := fmt.Errorf("there is no token %s in the cluster (%s); list the tokens with: %s", name, fileTokenAdvice, c.Command("jeton token list", "", args[0]))
+			missing := fmt.Errorf("there is no token %s in the cluster; list the tokens with: %s", name, c.Command("jeton token list", "", args[0]))
 			result = cli.AlreadyGone(name, cmp.Or(c.MissingAccount(ctx, args[0]), missing))
 		case err != nil:
 			return cli.MissingOr(ctx, err, c.Account, args[0])
