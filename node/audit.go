@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"jeton/httpapi"
 	"jeton/security/audit"
 )
 
@@ -123,12 +124,47 @@ func (n *Node) startAudit(ctx context.Context, id string) (err error) {
 	if s.rescue.lacksDisk() || (s.pausing() && n.id.lacks(identityFile)) {
 		return nil
 	}
-	if n.audit, err = n.openAudit(id); err == nil || !s.pausing() {
+	if n.audit, err = n.openAudit(id); err == nil && n.audit != nil {
+		n.crashes = openCrashRecord(filepath.Join(n.opts.Settings.PathData, coverageDir), n.clock.Now())
+		if err := n.crashes.settle(n.oldestOpenRequest()); err != nil {
+			n.log.Warn("cannot record that this node runs; after a crash, audit searches may not report the lost events; check the disk of path.data", "error", err)
+		}
+		go n.keepAuditSynced() // not in n.background, because a stop must not wait for a disk that hangs
+	}
+	if err == nil || !s.pausing() {
 		return err
 	}
 	_ = n.closeAudit(ctx) // the files that were opened
 	n.audit = nil
 	return nil
+}
+
+// oldestOpenRequest returns the earliest time at which a request that is still in flight can have begun. A change
+// gets its event only at the end of its request.
+func (n *Node) oldestOpenRequest() time.Time {
+	return n.clock.Now().Add(-max(httpapi.MaxTimeout, n.opts.Settings.RequestTimeout))
+}
+
+// auditSyncInterval limits the events that a power loss takes, and how much earlier than necessary a gap begins.
+const auditSyncInterval = time.Minute
+
+// keepAuditSynced syncs the files, and then advances the time at which the gap of a crash would begin.
+func (n *Node) keepAuditSynced() {
+	for {
+		select {
+		case <-n.ctx.Done():
+			return
+		case <-time.After(auditSyncInterval):
+		}
+		settled := n.oldestOpenRequest()
+		var err error
+		for _, f := range n.audit[:denialsFile] {
+			err = errors.Join(err, f.Sync(n.ctx))
+		}
+		if err == nil {
+			_ = n.crashes.settle(settled) // the next attempt is soon
+		}
+	}
 }
 
 // Wants implements security.Auditor.
@@ -187,7 +223,13 @@ func fileName(cluster string) string {
 // auditPatience is how long a stop waits for a disk that hangs.
 const auditPatience = 2 * time.Second
 
+// abortedPatience is how long a stop waits for the handlers of the requests that it has aborted.
+const abortedPatience = time.Second
+
+// closeAudit writes the last events. The cluster must be closed, so that no request can still change anything.
 func (n *Node) closeAudit(ctx context.Context) error {
+	// An aborted request may have committed its change, and records the event as its handler returns.
+	unfinished := n.crashes != nil && !n.client.AwaitHandlers(abortedPatience)
 	// ctx may have ended, and the last events still have to be written.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), auditPatience)
 	defer cancel()
@@ -197,7 +239,11 @@ func (n *Node) closeAudit(ctx context.Context) error {
 		closing.Go(func() { errs[i] = f.Close(ctx) })
 	}
 	closing.Wait()
-	return errors.Join(errs...)
+	err := errors.Join(errs...)
+	if n.crashes != nil {
+		n.crashes.close(unfinished || err != nil)
+	}
+	return err
 }
 
 func (n *Node) auditStats() (sum audit.Stats) {

@@ -11,9 +11,25 @@ import (
 	"jeton/security/audit"
 )
 
-// Search implements security.AuditSearcher. It searches the files concurrently, so that a long one
-// does not use up the time of the others.
-func (l auditLog) Search(ctx context.Context, q audit.Query) (audit.Found, error) {
+// searchableLog is an auditLog with the gaps that crashes have left in all its files.
+type searchableLog struct {
+	auditLog
+	crashes []audit.Gap
+}
+
+// Search implements security.AuditSearcher.
+func (l searchableLog) Search(ctx context.Context, q audit.Query) (audit.Found, error) {
+	found, err := l.searchFiles(ctx, q)
+	for _, gap := range l.crashes {
+		if q.Until.IsZero() || !q.Until.Before(gap.After) {
+			found.Gaps = append(found.Gaps, gap)
+		}
+	}
+	return found, err
+}
+
+// searchFiles searches the files concurrently, so that a long one does not use up the time of the others.
+func (l auditLog) searchFiles(ctx context.Context, q audit.Query) (audit.Found, error) {
 	found, errs := make([]audit.Found, len(l)), make([]error, len(l))
 	// Nearly all of the OAuth file is routine, so a search for the rest would read it whole, and might not end in time.
 	wantsOAuth := !q.SkipRoutine && slices.ContainsFunc(oauthChanges, func(name string) bool { return strings.Contains(name, q.Action) })

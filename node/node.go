@@ -109,10 +109,11 @@ type Node struct {
 	rates    console.Rates
 	provider *oidc.Provider // nil: the settings name none
 	backups  *backups
-	audit    auditLog // nil if the audit log is off
-	pod      *pod     // nil outside of a StatefulSet
-	contacts contacts // with other clusters
-	rejoined bool     // it was a member before this start
+	audit    auditLog     // nil if the audit log is off
+	crashes  *crashRecord // nil without audit
+	pod      *pod         // nil outside of a StatefulSet
+	contacts contacts     // with other clusters
+	rejoined bool         // it was a member before this start
 
 	reserve *diskspace.Reserve
 	disk    atomic.Pointer[diskspace.Reading] // nil until it has been measured
@@ -296,7 +297,7 @@ func (n *Node) openServices() error {
 	}
 	var auditor security.Auditor
 	if n.audit != nil {
-		auditor = n.audit // a nil auditLog in the interface would not be nil
+		auditor = searchableLog{n.audit, n.crashes.gaps}
 	}
 	n.security, err = security.New(security.Config{
 		Log:             n.adapter,

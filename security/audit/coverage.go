@@ -14,6 +14,8 @@ type Gap struct {
 	Events string    `json:"events"` // which ones, in words
 	Cause  Cause     `json:"cause"`
 	Before time.Time `json:"before,omitzero"` // zero for Excluded, which has no end
+	// After, unless it is zero, is the time before which the gap lacks nothing. An older release ignores it.
+	After time.Time `json:"after,omitzero"`
 }
 
 // Cause is the reason for a Gap, as a part of a sentence.
@@ -25,6 +27,7 @@ const (
 	NotOn      Cause = "the log was off, had other settings or was written by an older release"
 	RolledAway Cause = "older files were deleted"
 	Dropped    Cause = "some could not be written in time"
+	Crashed    Cause = "it crashed, or stopped before it had written them"
 	Excluded   Cause = "xpack.security.audit.logfile.events leaves them out"
 
 	NoSummaries Cause = "an older release did not record what guards admitted"

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"jeton/internal/testing/testkit"
 )
 
 func TestASearchReportsDroppedEventsWhateverItSelects(t *testing.T) {
@@ -59,4 +61,23 @@ func TestEventsThatWereStillWaitingAtTheEndOfARunLeaveAGap(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestSyncFailsWhileEventsWait(t *testing.T) {
+	var room atomic.Bool
+	o := options(t)
+	o.CheckSpace = func(string, int) error {
+		if !room.Load() {
+			return errors.New("the disk is nearly full")
+		}
+		return nil
+	}
+	l := opened(t, o)
+	defer closed(t, l)
+	l.Record(event(1))
+	if l.Sync(t.Context()) == nil {
+		t.Error("Sync has succeeded, although the event is only in memory")
+	}
+	room.Store(true)
+	testkit.Eventually(t, "a sync", func() error { return l.Sync(t.Context()) })
 }

@@ -2,9 +2,11 @@ package audit
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -48,8 +50,8 @@ type Stats struct {
 	Queued      int    // events that wait to be written
 }
 
-// Log is an open audit log. Its methods are safe for concurrent use, and all except Close
-// and Drain return at once.
+// Log is an open audit log. Its methods are safe for concurrent use, and all except Close,
+// Drain and Sync return at once.
 type Log struct {
 	o      Options
 	queue  *queue
@@ -118,6 +120,26 @@ func (l *Log) Drain(ctx context.Context) {
 	for queued := l.queued.Load(); l.written.Load() < queued && !l.failing.Load() && ctx.Err() == nil; {
 		time.Sleep(time.Millisecond)
 	}
+}
+
+// Sync waits until the events that were recorded before would survive a power loss. It does nothing for a pipe.
+func (l *Log) Sync(ctx context.Context) error {
+	if l.IsPipe() {
+		return nil
+	}
+	queued := l.queued.Load()
+	if l.Drain(ctx); l.written.Load() < queued {
+		return errors.New("events of the audit log are waiting to be written")
+	}
+	// Only the writer may use its own descriptor. The writer syncs each file that it closes.
+	f, err := os.OpenFile(l.out.path(), os.O_WRONLY, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil // the file was rotated, and has had no event since
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
 }
 
 // Size returns the length of the event's line, in bytes.

@@ -320,14 +320,14 @@ func MustClient(t *testing.T, url string, args ...string) string {
 	return strings.TrimSuffix(o.Stdout, "\n")
 }
 
-// StartThree bootstraps a cluster of three nodes.
-func StartThree(t *testing.T) []*Process {
+// StartThree bootstraps a cluster of three nodes, with more flags for `jeton start`.
+func StartThree(t *testing.T, flags ...string) []*Process {
 	t.Helper()
 	nodes := []*Process{NewProcess(t, "node0"), NewProcess(t, "node1"), NewProcess(t, "node2")}
-	nodes[0].Start("--bootstrap")
+	nodes[0].Start(append([]string{"--bootstrap"}, flags...)...)
 	url := nodes[0].Ready()
 	for _, p := range nodes[1:] {
-		p.Start("--join", MustClient(t, url, "node", "join-token"))
+		p.Start(append([]string{"--join", MustClient(t, url, "node", "join-token")}, flags...)...)
 	}
 	for _, p := range nodes {
 		p.Ready()

@@ -181,6 +181,17 @@ func (p *Port) Close(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
+// AwaitHandlers reports whether all handlers have returned within the timeout. Close does not wait for the handler
+// of a request whose connection is closed.
+func (p *Port) AwaitHandlers(timeout time.Duration) bool {
+	for began := time.Now(); p.drain.handlers.Load() > 0; time.Sleep(drainPoll) {
+		if time.Since(began) > timeout {
+			return false
+		}
+	}
+	return true
+}
+
 func (p *Port) shutdown(ctx context.Context) error {
 	err := p.server.Shutdown(ctx)
 	if err != nil && !errors.Is(err, net.ErrClosed) { // Close has closed the listener
@@ -194,7 +205,8 @@ func (p *Port) shutdown(ctx context.Context) error {
 // none when it is called.
 type drain struct {
 	stopping atomic.Bool
-	unready  atomic.Bool // set by Shed
+	unready  atomic.Bool  // set by Shed
+	handlers atomic.Int64 // that are running
 	mu       sync.Mutex
 	open     map[net.Conn]http.ConnState
 }
@@ -219,6 +231,8 @@ func (d *drain) track(c net.Conn, s http.ConnState) {
 // could not know whether that was processed.
 func (d *drain) last(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		d.handlers.Add(1)
+		defer d.handlers.Add(-1)
 		if d.stopping.Load() || d.unready.Load() {
 			w.Header().Set("Connection", "close")
 		}

@@ -68,7 +68,7 @@ func History(state *fsm.State, gaps []audit.Gap) string {
 	}
 	var facts []string
 	if begins := cmp.Or(deleted, started); !begins.IsZero() {
-		facts = append(facts, "begins at "+begins.Add(time.Second).UTC().Format(time.RFC3339)) // rounded up, as in noteGaps
+		facts = append(facts, "begins at "+begins.Add(time.Second).UTC().Format(time.RFC3339)) // rounded up, as in periodOf
 	}
 	if hadOtherNodes(state) {
 		facts = append(facts, "lacks what removed or replaced nodes recorded in their own files")
@@ -94,8 +94,7 @@ func (n *AuditNode) noteGaps(gaps []audit.Gap, since time.Time, replaced bool) {
 				n.Status = AuditPartial
 				continue
 			}
-			// Rounded up, so that a search from that time on is complete.
-			reason = " before " + g.Before.Add(time.Second).UTC().Format(time.RFC3339) + reason
+			reason = periodOf(g) + reason
 		}
 		if events[reason] == nil {
 			reasons = append(reasons, reason)
@@ -111,6 +110,15 @@ func (n *AuditNode) noteGaps(gaps []audit.Gap, since time.Time, replaced bool) {
 		problems = append(problems, n.Name+" may lack "+strings.Join(events[reason], ", ")+reason)
 	}
 	n.Problem = strings.Join(problems, "; ")
+}
+
+// periodOf returns the times of a gap, as a part of a sentence.
+func periodOf(g audit.Gap) string {
+	end := g.Before.Add(time.Second).UTC().Format(time.RFC3339) // rounded up, so that a search from that time on is complete
+	if g.After.IsZero() {
+		return " before " + end
+	}
+	return " between " + g.After.UTC().Format(time.RFC3339) + " and " + end
 }
 
 // readAuditAnswer ignores what a node says about guards unless the cluster has services.
