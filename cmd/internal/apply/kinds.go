@@ -91,19 +91,14 @@ func idOf(r client.Record) ID { return ID{r.Kind, r.Name} }
 
 func (id ID) String() string { return cmp.Or(rowOf(id.Kind).Noun(), id.Kind) + " " + id.Name }
 
-// Split returns the account that the record is or belongs to, if any, and the rest of its name.
-func (id ID) Split() (account, name string) {
+// account returns the account that the record is or belongs to, or "".
+func (id ID) account() string {
 	if id.Kind != Account && id.Kind != Trust && id.Kind != Token {
-		return "", id.Name
+		return ""
 	}
 	namespace, rest, _ := strings.Cut(id.Name, "/")
-	service, name, _ := strings.Cut(rest, "/")
-	return namespace + "/" + service, name
-}
-
-func (id ID) account() string {
-	account, _ := id.Split()
-	return account
+	service, _, _ := strings.Cut(rest, "/")
+	return namespace + "/" + service
 }
 
 // namespace returns "" unless the kind is Owned.

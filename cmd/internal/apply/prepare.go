@@ -18,10 +18,13 @@ type Cluster interface {
 	Config(ctx context.Context) (client.Configuration, error)
 	// Check says what would happen to each change, and changes nothing.
 	Check(ctx context.Context, changes []client.Record) ([]client.CheckedChange, error)
-	// Do sends one step. It is called concurrently. The error is ErrConflict if the record is
+	// Do sends one step that is not about a token. It is called concurrently. The error is ErrConflict if the record is
 	// not the planned one, and an *UnknownError if the change may have been made. Like
 	// Check, it may return a *BusyError.
 	Do(ctx context.Context, s Step) error
+	// Revoke revokes up to client.MaxRevokedTokens tokens, and returns how many it has finished. A token that
+	// is already gone counts as finished. The errors are those of Do.
+	Revoke(ctx context.Context, names []string) (finished int, err error)
 }
 
 // ErrConflict refuses a step that would overwrite another change.

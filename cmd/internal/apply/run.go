@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"jeton/client"
 )
 
 // Outcome is what has become of a step.
@@ -67,7 +69,11 @@ func (p *Plan) Run(ctx context.Context, c Cluster, progress func(finished int)) 
 			pruning = true
 			r.confirmDeletions(ctx, rest)
 		}
-		r.phase(ctx, rest[:n])
+		if rest[0].Kind == Token {
+			r.revokeTokens(ctx, rest[:n])
+		} else {
+			r.phase(ctx, rest[:n])
+		}
 		rest = rest[n:]
 	}
 	return p.failure(r.err)
@@ -109,6 +115,32 @@ func (r *run) phase(ctx context.Context, steps []Step) {
 	}
 	workers.Wait()
 	r.settleConflicts(ctx)
+}
+
+// revokeTokens runs a phase of tokens. It sends one batch at a time, because a node would only queue the others.
+func (r *run) revokeTokens(ctx context.Context, steps []Step) {
+	for batch := range slices.Chunk(steps, client.MaxRevokedTokens) {
+		if r.stopped || ctx.Err() != nil {
+			return
+		}
+		names := make([]string, len(batch))
+		for i, s := range batch {
+			names[i] = s.Name
+		}
+		revoked := 0
+		err := untilAccepted(ctx, func() error {
+			finished, err := r.cluster.Revoke(context.WithoutCancel(ctx), names[revoked:])
+			revoked += finished
+			return err
+		})
+		for i := range batch {
+			if i < revoked {
+				r.finish(&batch[i], nil)
+			} else {
+				r.finish(&batch[i], err)
+			}
+		}
+	}
 }
 
 func (r *run) finish(s *Step, err error) {

@@ -44,21 +44,30 @@ func (a configAPI) Check(ctx context.Context, changes []jetonclient.Record) ([]j
 
 // Do implements apply.Cluster.
 func (a configAPI) Do(ctx context.Context, s apply.Step) error {
-	switch err := a.client.Explained(send(ctx, a.client.API, s)); {
-	case s.Kind == apply.Token && cli.IsNotFound(err):
-		return nil
-	case cli.IsStatus(err, http.StatusPreconditionFailed):
+	err := a.client.Explained(send(ctx, a.client.API, s))
+	if cli.IsStatus(err, http.StatusPreconditionFailed) {
 		// The step counts as done if somebody else has made the same change, which may not hold everywhere yet.
 		return cmp.Or(a.confirm(ctx, apply.Revocations(s.ID)), apply.ErrConflict)
-	case mayHaveHappened(err):
-		return &apply.UnknownError{Err: err}
-	default:
-		return markBusy(err)
 	}
+	return markOutcome(err)
+}
+
+// Revoke implements apply.Cluster.
+func (a configAPI) Revoke(ctx context.Context, names []string) (finished int, err error) {
+	found, err := a.client.RevokeBatch(ctx, names)
+	return len(found), markOutcome(err)
 }
 
 func (a configAPI) confirm(ctx context.Context, r jetonclient.Revocations) error {
 	return markBusy(a.client.Confirm(ctx, r))
+}
+
+// markOutcome marks the error of a change that may have been made, or that can be retried.
+func markOutcome(err error) error {
+	if mayHaveHappened(err) {
+		return &apply.UnknownError{Err: err}
+	}
+	return markBusy(err)
 }
 
 // markBusy marks a 503 that has changed nothing. That of a proxy does not say so.
@@ -78,10 +87,6 @@ func mayHaveHappened(err error) bool {
 }
 
 func send(ctx context.Context, api *jetonclient.Client, s apply.Step) error {
-	if s.Kind == apply.Token {
-		account, name := s.Split()
-		return api.RevokeToken(ctx, account, name)
-	}
 	kind := jetonclient.RoleKind
 	if row := resource.Find(s.Kind); row != nil {
 		kind = jetonclient.Kind{Name: row.Name, Path: row.Path}
