@@ -40,7 +40,16 @@ func (s *Service) CompareFiles(ctx context.Context, who Identity, principal stri
 		}
 		maySee[filecompare.Tokens] = true
 	}
-	return result.Report(principal, func(file string) bool { return maySee[file] }), nil
+	report := result.Report(principal, func(file string) bool { return maySee[file] })
+	if maySee[filecompare.Tokens] {
+		state := s.state.Current() // a fresh state would need a leader
+		for _, e := range result.Tokens() {
+			if _, replicated := state.ServiceToken(path.Dir(e.Name), path.Base(e.Name)); replicated {
+				report.SharedNames = append(report.SharedNames, e)
+			}
+		}
+	}
+	return report, nil
 }
 
 // fileDigests answers filecompare.Topic. It digests the parsed entries, so comments and the order of

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"jeton/fsm"
+	"jeton/internal/errcode"
 	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/internal/reduction"
@@ -32,7 +33,7 @@ func (accountStore) delete(_ context.Context, c *change) (fsm.Conditional, error
 func (accountStore) refusal(c *change, code fsm.Code) error {
 	switch principal := c.name.String(); {
 	case code == fsm.HasTokens && c.settings != nil:
-		return &ArgumentError{"cannot create service account [" + principal + "] because it has leftover service tokens; delete the tokens first"}
+		return errcode.LeftoverTokens.Wrap(&ArgumentError{"cannot create service account [" + principal + "] because it has leftover service tokens; delete the tokens first"})
 	case code == fsm.HasTokens:
 		return &ArgumentError{"cannot delete service account [" + principal + "] because it has service tokens; delete the tokens first, or set force=true to delete the account and leave its tokens in place"}
 	case code == fsm.HasTrusts:

@@ -13,6 +13,8 @@ type TokenScan struct {
 	Key    TokenScanKey
 	Count  int
 	Tokens iter.Seq[TokenInfo] // in the order of NAMESPACE/SERVICE/NAME
+	// Leftovers yields the deleted accounts that still have tokens, with the number of those tokens. It reads no token.
+	Leftovers iter.Seq2[string, int]
 }
 
 // TokenScanKey is equal for two scans at a node only if they cover the same accounts, and nothing was revoked or
@@ -41,6 +43,13 @@ func (s *Service) ScanTokens(ctx context.Context, who Identity) (TokenScan, erro
 		for t = range visible.tokens(state, "") {
 			info := tokenInfo(state, &t, now)
 			if info.ExpiredInUse = stillSent(&t); !yield(info) {
+				return
+			}
+		}
+	}
+	scan.Leftovers = func(yield func(string, int) bool) {
+		for owner := range state.Owners(fsm.UsageOfTokens, "") { // built-in accounts are not among the owners
+			if _, exists := state.ServiceAccount(owner); !exists && visible.has(owner) && !yield(owner, state.ServiceTokenList(owner).Len()) {
 				return
 			}
 		}

@@ -14,6 +14,7 @@ const (
 	DuplicateURL      Code = "duplicate_url"
 	ExpiryRequired    Code = "expiry_required"
 	Forbidden         Code = "forbidden"
+	LeftoverTokens    Code = "leftover_tokens"
 	NotBackup         Code = "not_backup"
 	NotServiceAccount Code = "not_service_account"
 	ReservedMetadata  Code = "reserved_metadata"

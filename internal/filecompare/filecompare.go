@@ -57,6 +57,7 @@ func (d *Digests) Add(key []byte, file, name, content string) {
 // Result is a comparison of all entries. It is shared, and must not be changed.
 type Result struct {
 	differing, partial  []FileEntry
+	tokens              []FileEntry       // all entries of Tokens
 	skipped, unreadable []problem.Problem // about nodes, and about files
 	withoutTokens       []string          // the nodes whose tokens were not compared
 	invalid             []invalidFile
@@ -152,6 +153,9 @@ func (r *Result) compareFile(file string, copies []nodeFile) {
 				seen, e.Groups = append(seen, string(digest)), append(e.Groups, []string{c.node})
 			}
 		}
+		if file == Tokens {
+			r.tokens = append(r.tokens, e)
+		}
 		if len(e.Groups) > 1 {
 			r.differing = append(r.differing, e)
 		} else if len(e.Groups[0]) < len(copies) && file != UserRoles { // Users reports a missing user
@@ -159,6 +163,9 @@ func (r *Result) compareFile(file string, copies []nodeFile) {
 		}
 	}
 }
+
+// Tokens returns the file tokens of all nodes, sorted by name. The caller must not change them.
+func (r Result) Tokens() []FileEntry { return r.tokens }
 
 const (
 	maxEntries = 100 // listed in a report about all files

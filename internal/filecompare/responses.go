@@ -23,6 +23,8 @@ type FileComparison struct {
 	// Package client lacks the following fields.
 
 	Problems []problem.Problem `json:"-"` // the Warnings and the Notes with their codes
+	// SharedNames has the file tokens that have the name of a replicated token, if the caller may see tokens.
+	SharedNames []FileEntry `json:"-"`
 }
 
 // FileEntry is a token, user or role that is not the same in the files of all nodes.

@@ -31,6 +31,8 @@ type Facts struct {
 	Issuers      []trust.IssuerInfo `json:"issuers,omitempty"`
 	UnusedTrusts int                `json:"unused_trusts,omitempty"`
 	RoleMappings RoleMappings       `json:"role_mappings,omitzero"`
+	// SharedNames has the file tokens that have the name of a replicated token.
+	SharedNames Sample[SharedName] `json:"shared_token_names,omitzero"`
 	// UnenforcedBudget is the size of the budgets if they only warn.
 	UnenforcedBudget int64 `json:"unenforced_budget_in_bytes,omitempty"`
 	// DisabledEarlier has the people who were disabled under a different provider.
@@ -130,6 +132,8 @@ func Assess(facts Facts, style Style) Report {
 	a.checkLeases()
 	a.checkOutages()
 	a.checkTokens()
+	a.checkSharedNames()
+	a.checkLeftovers()
 	a.checkTrusts()
 	a.checkRoleMappings()
 	a.checkBudgets()

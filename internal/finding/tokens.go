@@ -22,28 +22,30 @@ const (
 
 // Tokens has the service tokens that need attention.
 type Tokens struct {
-	Total         int    `json:"total"` // all tokens
-	ExpiredInUse  Sample `json:"expired_in_use,omitzero"`
-	TwoHolders    Sample `json:"two_holders,omitzero"`
-	PreviousInUse Sample `json:"previous_secret_in_use,omitzero"`
-	ExpiringSoon  int    `json:"expiring_soon"`
-	Unused        int    `json:"unused"`
-	Imported      int    `json:"imported"`
+	Total         int           `json:"total"` // all tokens
+	ExpiredInUse  Sample[Token] `json:"expired_in_use,omitzero"`
+	TwoHolders    Sample[Token] `json:"two_holders,omitzero"`
+	PreviousInUse Sample[Token] `json:"previous_secret_in_use,omitzero"`
+	ExpiringSoon  int           `json:"expiring_soon"`
+	Unused        int           `json:"unused"`
+	Imported      int           `json:"imported"`
 	// Expiring counts the tokens that expire within ListedBeforeExpiry. Earlier releases do not send it.
 	Expiring int `json:"expiring_within_30_days,omitempty"`
+	// Leftovers has the deleted accounts that still have tokens. Earlier releases do not send it.
+	Leftovers Sample[Leftover] `json:"leftovers,omitzero"`
 }
 
 // Add counts a token under each finding that applies to it.
 func (all *Tokens) Add(t Token, now time.Time) {
 	all.Total++
 	if t.ExpiredInUse {
-		all.ExpiredInUse.add(t)
+		all.ExpiredInUse.Add(t)
 	}
 	if t.SecondHolder.At != 0 && !t.expired(now) {
-		all.TwoHolders.add(t)
+		all.TwoHolders.Add(t)
 	}
 	if t.PreviousInUse && t.SecondHolder.At == 0 { // a second holder may be an attacker, who must not get the new secret
-		all.PreviousInUse.add(t)
+		all.PreviousInUse.Add(t)
 	}
 	if t.ExpiresWithin(ListedBeforeExpiry, now) {
 		all.Expiring++
@@ -59,13 +61,14 @@ func (all *Tokens) Add(t Token, now time.Time) {
 	}
 }
 
-// Sample has the first tokens with some trouble, and counts all of them.
-type Sample struct {
-	First []Token `json:"first"`
-	Total int     `json:"total"`
+// Sample has the first tokens or accounts with some trouble, and counts all of them.
+type Sample[T Token | Leftover | SharedName] struct {
+	First []T `json:"first"`
+	Total int `json:"total"`
 }
 
-func (s *Sample) add(t Token) {
+// Add counts t, and keeps it if the sample has room.
+func (s *Sample[T]) Add(t T) {
 	if s.Total++; s.Total <= SampleSize {
 		s.First = append(s.First, t)
 	}
@@ -191,4 +194,12 @@ func (a *assessment) aboutPrevious(t Token) Finding {
 	}
 	return Finding{Code: "rotation_unfinished", Severity: Warning, Title: "the rotation of " + t.String() + " is unfinished", Page: "tokens?show=previous", Remedy: advice,
 		Cause: fmt.Sprintf("the previous secret of %s is still in use (last used %s) and expires %s", t, a.Hour(t.PreviousLastUsed), a.Minute(t.PreviousUntil))}
+}
+
+// countUnnamed follows the warnings about a sample for which no command lists the rest.
+func (a *assessment) countUnnamed(total int, code, title, cause string) {
+	if rest := total - SampleSize; rest > 0 {
+		a.add(Finding{Code: code, Severity: Warning, Title: title, Cause: fmt.Sprint(cause, ": ", rest), beyondSample: rest,
+			Remedy: "resolve the named ones, and list the next with", Command: a.Command("jeton status", "--all")})
+	}
 }

@@ -90,8 +90,8 @@ components:
     Challenge: {description: "With a 401, the schemes that the node accepts, and why it refused a JWT.", schema: {type: string}}
     ErrorCode:
       description: >-
-        `code` is `duplicate_url`, `expiry_required`, `forbidden`, `not_backup`, `not_service_account`, `reserved_metadata`,
-        `reserved_namespace`, `reserved_role`, `reserved_user`, `setting_too_low`, `token_name_pattern`, `tokens_disabled`,
+        `code` is `duplicate_url`, `expiry_required`, `forbidden`, `leftover_tokens`, `not_backup`, `not_service_account`,
+        `reserved_metadata`, `reserved_namespace`, `reserved_role`, `reserved_user`, `setting_too_low`, `token_name_pattern`, `tokens_disabled`,
         `undeletable_user`, `unknown_field`, `unknown_issuer`, `unknown_kind`, `unknown_parameter`, `unknown_privilege`,
         `unknown_role_field`, `unknown_route`, `unknown_setting` or `other`. Later releases may add codes. `unknown_setting`
         has the detail `setting`. `forbidden` has `caller`, and may have `roles`, `undefined_roles`, `privileges` and

@@ -50,3 +50,13 @@ func Repair(account, name string, renewable bool) Command {
 	}
 	return c
 }
+
+// FinishDeletion returns the command that deletes the leftover tokens of a deleted account.
+func FinishDeletion(account string) Command {
+	return Command{Command: "jeton account delete", Flags: "--force", Operands: []string{account}}
+}
+
+// DeleteFileToken returns the command that deletes a token from the file of the node on whose machine it runs.
+func DeleteFileToken(account, name string) Command {
+	return Command{Command: "jeton service-tokens delete", Operands: []string{account, name}}
+}

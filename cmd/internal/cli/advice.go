@@ -9,6 +9,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/internal/errcode"
+	"jeton/internal/remedy"
 )
 
 // nextSteps has the advice that any command prints below an error with the code. The first match applies.
@@ -43,6 +44,12 @@ func nextStep(err error) string {
 func HasCode(err error, code errcode.Code) bool {
 	refused, responded := errors.AsType[*jetonclient.Error](err)
 	return responded && errcode.Code(refused.Code) == code || errors.Is(err, code)
+}
+
+// LeftoverAdvice follows an error with the code errcode.LeftoverTokens.
+func (c *Client) LeftoverAdvice(account string) string {
+	finish := remedy.FinishDeletion(account)
+	return "to finish the deletion of the earlier account, run: " + c.Command(finish.Command, finish.Flags, finish.Operands...)
 }
 
 // UpgradeAdvice follows a node's refusal of something that this release knows.

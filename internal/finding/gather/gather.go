@@ -5,6 +5,7 @@ package gather
 import (
 	"cmp"
 	"context"
+	"path"
 	"slices"
 	"sync"
 	"time"
@@ -101,6 +102,9 @@ func (g *Gatherer) readFiles(ctx context.Context) error {
 	files, err := g.Security.CompareFiles(ctx, g.Who, "", g.FilesAge)
 	if err == nil {
 		g.Files = &files
+	}
+	for _, e := range files.SharedNames {
+		g.Facts.SharedNames.Add(finding.SharedName{Account: path.Dir(e.Name), Name: path.Base(e.Name), Nodes: slices.Concat(e.Groups...)})
 	}
 	return err
 }

@@ -59,5 +59,8 @@ func summarize(ctx context.Context, scan security.TokenScan, now time.Time) (all
 			Enrolled: t.Enrollment.At != 0, AwaitsEnrollment: t.Enrollment.Awaited, SecondHolder: t.SecondHolder,
 		}, now)
 	}
+	for account, tokens := range scan.Leftovers {
+		all.Leftovers.Add(finding.Leftover{Account: account, Tokens: tokens})
+	}
 	return all
 }

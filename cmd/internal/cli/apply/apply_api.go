@@ -34,9 +34,11 @@ func (a configAPI) Config(ctx context.Context) (jetonclient.Configuration, error
 func (a configAPI) Check(ctx context.Context, changes []jetonclient.Record) ([]jetonclient.CheckedChange, error) {
 	checked, err := a.client.API.CheckChanges(ctx, changes)
 	for i, change := range checked {
-		// The files have only the fields and kinds that this release knows.
-		if code := errcode.Code(change.Code); code == errcode.UnknownField || code == errcode.UnknownKind {
+		switch code := errcode.Code(change.Code); {
+		case code == errcode.UnknownField, code == errcode.UnknownKind: // the files have only what this release knows
 			checked[i].Error += "; " + cli.UpgradeAdvice
+		case code == errcode.LeftoverTokens && i < len(changes):
+			checked[i].Error += "; " + a.client.LeftoverAdvice(changes[i].Name)
 		}
 	}
 	return checked, markBusy(a.client.Explained(err))

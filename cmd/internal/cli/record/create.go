@@ -12,6 +12,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/internal/errcode"
 	"jeton/internal/resource"
 )
 
@@ -173,6 +174,8 @@ func update(ctx context.Context, c *cli.Client, kind jetonclient.Kind, name stri
 		return result, refused
 	case errors.Is(err, jetonclient.ErrConflict):
 		return result, fmt.Errorf("other clients keep changing %s %s, so this command changed nothing; run it again", noun(kind), cli.Visible(name))
+	case cli.HasCode(err, errcode.LeftoverTokens):
+		return result, fmt.Errorf("%w\n%s", c.Explained(err), c.LeftoverAdvice(name))
 	}
 	return result, c.Explained(err)
 }
