@@ -9,8 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/internal/errcode"
+	"jeton/internal/remedy"
 	"jeton/internal/resource"
-	"jeton/internal/text/shell"
 	"jeton/security"
 	"jeton/security/account"
 	"jeton/security/service"
@@ -127,6 +128,9 @@ func (c *console) createAccount(r *request) (done, error) {
 	if err == nil && !created {
 		err = replaced("service account", principal)
 	}
+	if errors.Is(err, errcode.LeftoverTokens) {
+		err = invalid("a deleted service account [" + principal + "] has leftover tokens. To finish its deletion, run `" + remedy.FinishDeletion(principal).String() + "`. Then send this form again")
+	}
 	return done{next: accountEditor.link(principal), notice: "Service account " + principal + " was created. Give it a token or a trust."}, err
 }
 
@@ -184,7 +188,7 @@ func (c *console) askDeleteAccount(r *request) (question, error) {
 func (c *console) deleteAccount(r *request) (done, error) {
 	principal := r.PostForm.Get("account")
 	namespace, service, _ := strings.Cut(principal, "/")
-	again := "send this form again or run: " + shell.CommandWithFlags("jeton account delete", "--force", principal)
+	again := "send this form again or run: " + remedy.FinishDeletion(principal).String()
 	found, err := c.Security.DeleteServiceAccount(r.Context(), r.who, namespace, service, true)
 	if errors.Is(outcomeOf(err), security.ErrOutcomeUnknown) {
 		return done{}, &interrupted{"Service account " + principal + " may have been deleted.", err, "Its tokens were not deleted. To finish, " + again}

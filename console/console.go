@@ -221,7 +221,7 @@ type request struct {
 	session token.Secret
 	now     time.Time // when the request began
 	roles   []string  // that the caller can choose from, sorted; see loadRoles
-	pending string    // the warning about its revocations, if any
+	pending string    // the warnings about its revocations and about file tokens, if any
 
 	namesakes namesakes
 }
@@ -249,7 +249,7 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 	r.Request = r.WithContext(ctx)
 	d, err := c.carryOut(r, rt)
 	if _, revoked := report.Confirmation(); !revoked && (isGone(err) || err == nil && d.next != "") {
-		r.pending = c.confirmEarlier(r, rt.name)
+		r.pending += c.confirmEarlier(r, rt.name)
 	}
 	r.pending += pendingNotice(report.PendingUntil())
 	if note := report.Note(); note != "" {

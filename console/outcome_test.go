@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
@@ -63,12 +64,29 @@ func TestAnInterruptedFormSaysHowFarItCame(t *testing.T) {
 			p.expect(200, ">apps/ci<")(p.send("sign-in", "token="+value))
 			return p
 		}
-		a, b := withToken("a"), withToken("b")
-		a.expect(403, "Revoked 1 of 2 tokens, then stopped at apps/ci/b.")(a.confirm("revoke-tokens", "token=apps/ci/a", "token=apps/ci/b"))
+		b := withToken("b")
 		if _, page := b.confirm("delete-account", "account=apps/ci"); !strings.Contains(page, "apps/ci is deleted") || !strings.Contains(page, "jeton account delete apps/ci --force") {
 			t.Errorf("the page is %s", page)
 		}
 		ann := signedIn(t, n, "elastic", nodetest.Password)
+		ann.expect(200, "The deletion of apps/ci is unfinished")(ann.open(""))
+		ann.expect(400, "run `jeton account delete apps/ci --force`")(ann.send("create-account", "account=apps/ci"))
 		ann.expect(200, "Deleted 1 token that it had left.")(ann.send("delete-account", "account=apps/ci", "sure=yes"))
+	})
+}
+
+func TestASelectionWithTheCallersOwnTokenIsRevokedWhole(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		n.Do("PUT", "/_security/service/apps/ci", `{"roles":["superuser"]}`)
+		const tokens = "/_security/service/apps/ci/credential/token/"
+		own, other := story.BearerOf(t, put(t, n, tokens+"a", "")), story.BearerOf(t, put(t, n, tokens+"b", ""))
+		p := stranger(t, n)
+		p.expect(200, ">apps/ci<")(p.send("sign-in", "token="+own))
+		p.expect(200, "2 tokens revoked.")(p.confirm("revoke-tokens", "token=apps/ci/a", "token=apps/ci/b"))
+		if a := n.Do("GET", story.WhoAmI, "", nodetest.Bearer(other)); a.Status != 401 {
+			t.Errorf("the other token gets %d", a.Status)
+		}
 	})
 }

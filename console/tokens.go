@@ -149,6 +149,9 @@ func (c *console) createToken(r *request) (done, error) {
 	}
 	created, err := c.Security.CreateServiceToken(r.Context(), r.who, namespace, service, strings.TrimSpace(r.PostForm.Get("token")),
 		security.TokenOptions{Expiration: lifetime, Roles: r.chosenLimit(), Renewable: r.text("renewable") == "true", EnrollWithin: r.enrollWithin()})
+	if err == nil {
+		r.pending += c.fileTokenWarning(r, []string{principal + "/" + created.Name})
+	}
 	return done{view: view{"secret", "New token", c.secret(created, principal)}}, err
 }
 
@@ -214,6 +217,9 @@ func (c *console) askRevokeTokens(r *request) (question, error) {
 		Detail: "When the next page appears, no node accepts them. This cannot be undone.",
 		Form:   pick(r.PostForm, "token", "account", "show", "sort", "q"),
 	}
+	if slices.ContainsFunc(chosen, ofBuiltInAccount) {
+		q.Detail += " A file token with the same name keeps working."
+	}
 	if len(chosen) == 0 {
 		q.Text, q.Detail, q.Button = "No token was selected", "Select the tokens to revoke in the list.", ""
 	}
@@ -226,26 +232,20 @@ func (c *console) revokeTokens(r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	revoked := 0
-	for _, path := range chosen {
-		parts := strings.Split(path, "/")
-		found, err := c.Security.DeleteServiceToken(r.Context(), r.who, parts[0], parts[1], parts[2])
-		switch {
-		case err != nil && len(chosen) > 1:
-			return done{}, &interrupted{
-				fmt.Sprintf("Revoked %d of %d tokens, then stopped at %s.", revoked, len(chosen), path), err,
-				"Tokens that are still listed may be valid: revoke them again.",
-			}
-		case err != nil:
-			return done{}, err
-		case found:
-			revoked++
-		}
-	}
-	notice := count(revoked, "token") + " revoked. No node accepts " + map[bool]string{true: "it", false: "them"}[revoked == 1] + "."
-	switch {
-	case len(chosen) == 0:
+	if len(chosen) == 0 {
 		return done{}, invalid("no token was selected. Nothing was changed")
+	}
+	found, err := c.Security.DeleteServiceTokens(r.Context(), r.who, chosen) // a page has fewer tokens than a batch
+	if err != nil {
+		return done{}, err
+	}
+	revoked := len(slices.DeleteFunc(found, func(existed bool) bool { return !existed }))
+	notice := count(revoked, "token") + " revoked. No node accepts " + map[bool]string{true: "it", false: "them"}[revoked == 1] + "."
+	if warning := c.fileTokenWarning(r, chosen); warning != "" {
+		notice = count(revoked, "replicated token") + " revoked."
+		r.pending += warning
+	}
+	switch {
 	case revoked == 0:
 		return done{}, absent("token", strings.Join(chosen, "] and no token ["))
 	case revoked < len(chosen):
