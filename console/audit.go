@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"jeton/internal/text/timevalue"
 	"jeton/security"
 	"jeton/security/audit"
 )
@@ -66,7 +67,7 @@ func (c *console) audit(r *request) (view, error) {
 		if n.Status == security.AuditSearched || n.Status == security.AuditPartial {
 			name := n.Name
 			if n.CompleteSince != 0 {
-				name += " (since " + time.UnixMilli(n.CompleteSince).UTC().Format(time.DateTime) + ")"
+				name += " (since " + time.UnixMilli(n.CompleteSince).UTC().Format(time.DateTime) + " UTC)"
 			}
 			data.Searched = append(data.Searched, name)
 		}
@@ -148,24 +149,30 @@ func auditQuery(r *request) (q audit.Query, err error) {
 		q.Account, q.Token = q.Token[:i], q.Token[i+1:]
 	}
 	q.SkipRoutine = text("show") == "" && q.Action == "" // a search for create_token must find it
-	since, sinceErr := minuteOf(text("since"))
-	until, untilErr := minuteOf(text("until"))
+	since, sinceErr := r.pastTime("since", "From")
+	until, untilErr := r.pastTime("until", "Until")
 	if q.Since = since; !until.IsZero() {
-		q.Until = until.Add(time.Minute - 1)
+		// The page shows rounded times, so the search includes the whole minute or second.
+		unit := time.Minute
+		if until.Second() != 0 {
+			unit = time.Second
+		}
+		q.Until = until.Truncate(unit).Add(unit - 1)
 	}
 	return q, cmp.Or(sinceErr, untilErr)
 }
 
 const minuteLayout = "2006-01-02T15:04"
 
-// minuteOf reads a field of the type datetime-local as UTC.
-func minuteOf(text string) (time.Time, error) {
+// pastTime reads a field with a time or an age. An empty field gives the zero time.
+func (r *request) pastTime(field, label string) (time.Time, error) {
+	text := strings.TrimSpace(r.FormValue(field))
 	if text == "" {
 		return time.Time{}, nil
 	}
-	t, err := time.Parse(minuteLayout, text)
+	t, err := timevalue.ReadPast(text, r.now.UTC())
 	if err != nil {
-		return t, invalid("a time must have the form 2026-01-31T14:05, in UTC")
+		return time.Time{}, invalid("the field " + label + " " + err.Error() + ". A time without a zone is in UTC")
 	}
 	return t, nil
 }

@@ -142,10 +142,11 @@ func TestTheAuditPageReadsAllNodes(t *testing.T) {
 		says("audit", "From the logs of node0 (since 20")
 		says("audit?show=all&action=authentication_success", "The result is incomplete: node0 may lack authentication_success")
 		says("audit?about=apps/*&name=build&action=create&since=2020-01-01T00:00", "elastic created the token build of apps/ci")
-		for _, filter := range []string{"about=shop/*", "name=other", "action=delete_role", "until=2020-01-01T00:00"} {
+		for _, filter := range []string{"about=shop/*", "name=other", "action=delete_role", "until=2020-01-01T00:00", "until=2020-01-01+00:00+UTC", "until=2w"} {
 			ann.expect(200, "No event matches.")(ann.open("audit?" + filter))
 		}
-		ann.expect(400, "A time must have the form")(ann.open("audit?since=noon"))
+		says("audit?action=create&since=1h30m", "elastic created the token build of apps/ci")
+		ann.expect(400, "The field From must be a duration")(ann.open("audit?since=noon"))
 		follower.Drop()
 		says("audit", follower.Name+" did not answer")
 	})

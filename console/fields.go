@@ -11,6 +11,7 @@ import (
 
 	"jeton/internal/resource"
 	"jeton/internal/text/strictjson"
+	"jeton/internal/text/timevalue"
 	"jeton/security/trust"
 )
 
@@ -98,6 +99,10 @@ func (f field) read(r *request, body resource.Body) error {
 	case resource.Word, resource.Prose, resource.Certificates, resource.Expiry:
 		stored := resource.Value[string](body, f.Key)
 		if text := r.edited(name, stored); text != stored && r.PostForm.Has(name) {
+			if f.Duration {
+				converted, _ := timevalue.APIDuration(text) // CheckForm refuses any other value, and names the limits
+				text = cmp.Or(converted, text)
+			}
 			resource.Set(body, f.Key, text)
 		}
 	case resource.KeySet, resource.Object:

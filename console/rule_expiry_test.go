@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"jeton/internal/testing/testkit"
@@ -26,5 +27,25 @@ func TestTheFormKeepsAnExpiryAndTurnsADurationIntoATime(t *testing.T) {
 		kim.expect(400, "minutes or months")(kim.send("change-service", withExpiry("6M")...))
 		kim.expect(200, "was saved.")(kim.send("change-service", withExpiry("4h")...))
 		kim.expect(200, ">expires <time")(kim.open(ordersPage))
+	})
+}
+
+func TestTheFormReadsTheTimesThatCommandsRead(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t, `{"outage":"1h","allow":{"incident":{"accounts":["shop/web"],"expires":"2040-01-01T00:00:00Z"}}}`)
+		enter := func(field, text string) {
+			form := s.kim.editForm()
+			form[slices.IndexFunc(form, func(entry string) bool { return strings.HasPrefix(entry, field+"=") })] = field + "=" + text
+			s.kim.expect(200, "was saved.")(s.kim.send("change-service", append(form, "sure=yes")...))
+		}
+		for typed, stored := range map[string]string{
+			"2040-06-01 14:00 UTC": "2040-06-01T14:00:00Z", "2040-06-02": "2040-06-02T00:00:00Z", "2040-06-03 14:00:00 +0200": "2040-06-03T12:00:00Z",
+		} {
+			enter("allow_expires", typed)
+			s.stores(stored)
+		}
+		enter("outage", "1h30m")
+		s.stores(`"outage":"90m"`)
 	})
 }

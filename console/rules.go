@@ -85,7 +85,7 @@ func (f field) ruleAt(r *request, row int) (resource.Body, error) {
 			return nil, tokenIn(f.Fields[i].Key)
 		}
 		if text = strings.TrimSpace(text); part.Type == resource.Expiry && text != "" {
-			expires, err := timevalue.ParseDeadline(text, r.now)
+			expires, err := timevalue.ReadDeadline(text, r.now.UTC())
 			if err != nil {
 				return nil, invalid("the expiry of a rule " + err.Error() + ". Nothing was changed")
 			}

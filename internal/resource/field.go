@@ -19,6 +19,8 @@ type Field struct {
 	Default string
 	// Choices has the only values of a Word. CheckForm must refuse any other.
 	Choices []string
+	// Duration says that a Word is a duration in the API's grammar. Commands and the console convert other forms.
+	Duration bool
 	// Refers is the kind of the record that a Word names.
 	Refers *Kind
 	// Fields describes each of the Rules.

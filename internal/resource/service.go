@@ -37,14 +37,14 @@ var Services = &Kind{
 			Label: "Challenge", Hint: "Write basic for clients that send the token as a password, such as git"},
 		{Key: "cors_preflight", Type: Bool, Level: 5, Help: "Lets the preflight requests of browsers pass without an identity.",
 			Label: "CORS preflights", Hint: "The preflight requests of browsers pass without an identity"},
-		{Key: "outage", Type: Word, Level: 5, Help: "For how long cached callers keep passing while no node can decide, up to `24h`. A revocation may then take that long to hold, and says so.",
+		{Key: "outage", Type: Word, Duration: true, Level: 5, Help: "For how long cached callers keep passing while no node can decide, up to `24h`. A revocation may then take that long to hold, and says so.",
 			Usage: "`duration` for which a guard keeps admitting cached callers while Jeton is down, up to 24h (default none: it fails closed)",
 			Label: "Outage time", Hint: "Cached callers keep passing for this long while no node can decide, such as 1h"},
 		{Key: "public", Type: Names, OwnAdvice: true, Help: "Paths that need no credential.",
 			Usage: "a `path` that needs no credential; repeat it for several",
 			Label: "Public paths", Hint: "They need no credential, such as /healthz"},
 		{Key: "allow", Type: Rules, Help: "The rules, by their names. A request passes if one of them admits it.",
-			Label: "Rules", Hint: "A request passes if one rule admits it. A rule needs accounts, such as apps/*, or roles. A rule for SSO users has only their roles, under People. Commas separate values. A path covers what is below it, and * stands for one segment. Expires takes a duration, such as 4h, or a time, such as 2027-06-01T12:00:00Z.", Fields: []Field{
+			Label: "Rules", Hint: "A request passes if one rule admits it. A rule needs accounts, such as apps/*, or roles. A rule for SSO users has only their roles, under People. Commas separate values. A path covers what is below it, and * stands for one segment. Expires takes a duration, such as 4h, or a time, such as 2027-06-01 12:00. A time without a zone is in UTC.", Fields: []Field{
 				{Key: "accounts", Type: Limit, Help: "The caller must be one of these accounts. `*` matches any text."},
 				{Key: "roles", Type: Limit, Help: "The caller must have one of these roles."},
 				{Key: "people", Type: Limit, Level: 12, Help: "The caller must be a person to whom a role mapping gives one of these roles. Such a rule has neither `accounts` nor `roles`."},

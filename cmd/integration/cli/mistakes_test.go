@@ -30,8 +30,12 @@ func TestAWrongCommandLineNamesTheMistake(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		const create = "service create shop/a "
 		for _, mistake := range [][2]string{
-			{"audit --since yesterday", `invalid value "yesterday" for --since: must be an age`},
-			{"audit --since '2 hours ago'", `"2 hours ago"`},
+			{"audit --since yesterday", `invalid value "yesterday" for --since: must be a duration`},
+			{"audit --since -1", "must not be negative"},
+			{"ready --timeout 99999w", "longer than 292 years"},
+			{"ready --timeout 6M", "minutes or months"},
+			{"token create a/b --expires '2127-06-01 14:00 XYZ'", "unknown time zone"},
+			{"audit --since '2 months ago'", `"2 months ago"`},
 			{"audit --since Yesterday", `"Yesterday"`},
 			{"audit --since 'three months ago'", `"three months ago"`},
 			{"service Rename", `"Rename"`},

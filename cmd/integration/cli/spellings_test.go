@@ -136,7 +136,7 @@ func TestEarlierSpellingsKeepWorking(t *testing.T) {
 		w.Must("service", "update", "shop/orders", "--url", "https://two.example")
 		w.Prints(w.Do("export -o yaml"), exit.OK, "url: https://two.example")
 
-		w.Prints(w.Do("node join-token --ttl 1x"), exit.Usage, `for --ttl: must be a whole number`)
+		w.Prints(w.Do("node join-token --ttl 1x"), exit.Usage, `for --ttl: must be a duration`)
 		if earlier, present := w.Must("node", "ca", "-o", "pem"), w.Must("ca", "cert"); earlier != present || !strings.Contains(present, "BEGIN CERTIFICATE") {
 			t.Errorf("node ca prints %s, and ca cert %s", earlier, present)
 		}

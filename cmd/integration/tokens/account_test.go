@@ -41,7 +41,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 			t.Errorf("all accounts:\n%s", all)
 		}
 
-		run("token", "create", "apps/ci", "build", "--expires", "10").Expect(t, exit.Usage, "", `invalid value "10" for --expires: must be a whole number with a unit, such as 90d`)
+		run("token", "create", "apps/ci", "build", "--expires", "10").Expect(t, exit.Usage, "", `invalid value "10" for --expires: must be a duration such as 90d`)
 		created := run("token", "create", "apps/ci", "build", "--expires", "10d")
 		created.Expect(t, exit.OK, created.Stdout, "created apps/ci/build, which expires 2")
 		bearer := strings.TrimSpace(created.Stdout)

@@ -1,28 +1,17 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
-	"strings"
 	"time"
+
+	"github.com/spf13/pflag"
 
 	"jeton/internal/text/timevalue"
 )
 
-// ErrNoSuchDate means that a value has the form of a date, but is not in the calendar.
-var ErrNoSuchDate = errors.New("there is no such day or time; the order is year, month, day")
-
-// ParseDate reads a date with an optional time of day. Without a zone, it is in local time.
-func ParseDate(text string) (date time.Time, err error) {
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly} {
-		if date, err = time.ParseInLocation(layout, strings.Replace(text, " ", "T", 1), time.Local); err == nil {
-			return date, nil
-		}
-		if strings.HasSuffix(err.Error(), "out of range") {
-			return date, ErrNoSuchDate
-		}
-	}
-	return date, err
-}
+// ParseDate reads a point in time. Without a zone, it is in local time.
+func ParseDate(text string) (time.Time, error) { return timevalue.ReadTime(text, time.Now()) }
 
 // APITime is the value of a flag with a duration that begins now, such as 90d, or with the date on which it ends.
 type APITime string
@@ -32,23 +21,23 @@ func (t *APITime) String() string { return string(*t) }
 func (t *APITime) Type() string { return "duration" }
 
 func (t *APITime) Set(text string) error {
-	_, notDuration := timevalue.Parse("", text)
-	switch date, notDate := ParseDate(text); {
-	case errors.Is(notDate, ErrNoSuchDate):
-		return notDate
-	case notDate != nil && notDuration != nil:
-		return errors.New("must be a whole number with a unit, such as 90d, 12h or 30m, or a date as YYYY-MM-DD")
-	case notDate == nil && !date.After(time.Now()):
-		return errors.New("must be in the future, and it is now " + time.Now().Format(time.DateTime))
+	now := time.Now()
+	v, err := timevalue.Read(text, now)
+	if err != nil {
+		return err
 	}
-	*t = APITime(text)
+	if v.Duration == "" && !v.Time.After(now) {
+		return errors.New("must be in the future, and it is now " + now.Format(time.DateTime))
+	}
+	*t = APITime(cmp.Or(v.Duration, text))
 	return nil
 }
 
 // Text returns the duration as the API reads it, or "" if the flag was not given.
 func (t APITime) Text() string {
-	if date, err := ParseDate(string(t)); err == nil {
-		return timevalue.Text(date.Sub(time.Now().Truncate(time.Second)))
+	now := time.Now().Truncate(time.Second)
+	if date, err := timevalue.ReadTime(string(t), now); err == nil {
+		return timevalue.Text(date.Sub(now))
 	}
 	return string(t)
 }
@@ -70,4 +59,25 @@ func (a Age) Set(text string) error {
 		text = timevalue.Text(time.Since(date).Round(time.Second))
 	}
 	return a.APITime.Set(text)
+}
+
+// DurationVar is like the DurationVar of pflag, but the flag also takes days and weeks.
+func DurationVar(flags *pflag.FlagSet, d *time.Duration, name string, initial time.Duration, usage string) {
+	*d = initial
+	flags.Var((*duration)(d), name, usage)
+}
+
+type duration time.Duration
+
+func (d *duration) String() string { return time.Duration(*d).String() }
+
+func (d *duration) Type() string { return "duration" }
+
+func (d *duration) Set(text string) error {
+	length, err := time.ParseDuration(text) // only Go's grammar has signs, and forms such as .5s
+	if err != nil {
+		length, err = timevalue.ReadDuration(text)
+	}
+	*d = duration(length)
+	return err
 }

@@ -21,20 +21,5 @@ func ParseInstant(text string) (time.Time, error) {
 	return t, nil
 }
 
-// ParseDeadline is ParseInstant for what a person types, which may also be a duration that begins now.
-func ParseDeadline(text string, now time.Time) (time.Time, error) {
-	if t, err := ParseInstant(text); err == nil {
-		return t, nil
-	}
-	d, err := Parse("", text)
-	switch {
-	case err != nil || d < time.Second:
-		return time.Time{}, errors.New("must be a duration such as 90m, 4h or 7d, or have " + instantForm)
-	case strings.HasSuffix(text, "M"):
-		return time.Time{}, errors.New("has the unit M, which could mean minutes or months: write m for minutes, or count in days, such as 30d")
-	}
-	return now.Add(d).UTC().Truncate(time.Second), nil
-}
-
 // InstantText writes a time as ParseInstant reads it, without rounding.
 func InstantText(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }

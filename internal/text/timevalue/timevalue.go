@@ -1,4 +1,7 @@
 // Package timevalue reads and writes times as Elasticsearch does: `500ms`, `30s`, `1d`.
+//
+// The functions named Parse have the grammars of the API and of files. The functions named Read accept those and many
+// more forms, and are for what a user types into a command or the console.
 package timevalue
 
 import (
@@ -7,6 +10,8 @@ import (
 	"strings"
 	"time"
 )
+
+const longest = time.Duration(1<<63 - 1)
 
 // timeUnits are Elasticsearch's units. A unit comes before the ones that it ends with.
 var timeUnits = []struct {
@@ -58,7 +63,6 @@ func Parse(name, text string) (time.Duration, error) {
 		if err != nil {
 			break
 		}
-		const longest = time.Duration(1<<63 - 1)
 		if n > uint64(longest/unit.length) {
 			return longest, nil
 		}

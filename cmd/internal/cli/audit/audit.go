@@ -2,6 +2,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -134,16 +135,13 @@ func (m *moment) String() string { return string(*m) }
 func (m *moment) Type() string { return "time" }
 
 func (m *moment) Set(text string) error {
-	if ago, err := timevalue.Parse("", text); err == nil && ago >= 0 {
-		*m = moment(text)
-		return nil
-	}
-	switch date, err := cli.ParseDate(text); {
-	case err == nil:
-		*m = moment(date.UTC().Format(time.RFC3339Nano))
-		return nil
-	case errors.Is(err, cli.ErrNoSuchDate):
+	v, err := timevalue.Read(text, time.Now())
+	if err != nil {
 		return err
 	}
-	return errors.New("must be an age such as 2h or 7d, or a time such as 2026-05-04, '2026-05-04 13:00' or 2026-05-04T13:00:00Z")
+	if v.Duration == "-1" {
+		return errors.New("must not be negative: an age such as 2h counts back from now")
+	}
+	*m = moment(cmp.Or(v.Duration, timevalue.InstantText(v.Time))) // the node's clock resolves an age
+	return nil
 }

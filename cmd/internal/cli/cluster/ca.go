@@ -156,7 +156,7 @@ proxies of earlier releases.`,
 	cmd.Flags().BoolVar(&prepare, "prepare", false, "only make the nodes trust the new CA")
 	cmd.Flags().BoolVar(&ifReady, "if-ready", false, "do not switch unless every guard and proxy is known to trust the new CA")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before a switch for which guards or proxies are not ready")
-	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "how long to wait until the rotation is done")
+	cli.DurationVar(cmd.Flags(), &timeout, "timeout", timeout, "how long to wait until the rotation is done")
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		if prepare && ifReady {

@@ -43,7 +43,7 @@ STATE is one of:
 The largest group can be wrong. Read ` + damageRunbook + ` before you replace a node.`,
 		Args: cobra.NoArgs,
 	}
-	cmd.Flags().DurationVar(&timeout, "timeout", 2*time.Minute, "how long the members may take, at most 5m")
+	cli.DurationVar(cmd.Flags(), &timeout, "timeout", 2*time.Minute, "how long the members may take, at most 5m")
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		if timeout <= 0 || timeout > maxVerifyTimeout {

@@ -15,6 +15,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/internal/clustersettings"
 	"jeton/internal/errcode"
+	"jeton/internal/text/timevalue"
 	"jeton/node/settings"
 )
 
@@ -84,7 +85,10 @@ The settings of one node are in its jeton.yml instead.`,
 			if _, twice := values[name]; twice {
 				return cli.UsageErrorf("argument %d repeats a setting; name it once, and separate the values of a list by commas", i+1)
 			}
-			if clustersettings.IsDuration(name) {
+			if clustersettings.IsDuration(name) && value != "" {
+				if value, err = timevalue.APIDuration(value); err != nil {
+					return fmt.Errorf("%s %w; nothing was changed", name, err)
+				}
 				if value, err = p.CheckMinutes(cmd, name, value); err != nil {
 					return err
 				}

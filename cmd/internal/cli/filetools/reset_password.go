@@ -68,7 +68,7 @@ last place that the command tries is $ES_HOME/config.`,
 	flags.BoolVarP(&o.silent, "silent", "s", false, "print only the new password")
 	flags.BoolVarP(&o.verbose, "verbose", "v", false, "show which node and directory are used")
 	flags.BoolP("force", "f", false, "accepted for Elasticsearch's scripts; the command never requires a healthy cluster, only a leader")
-	flags.DurationVar(&o.timeout, "timeout", 15*time.Second, "how long the node may take to reload its files")
+	cli.DurationVar(flags, &o.timeout, "timeout", 15*time.Second, "how long the node may take to reload its files")
 	o.local.Register(flags)
 	return cmd
 }

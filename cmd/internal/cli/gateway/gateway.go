@@ -64,7 +64,7 @@ read_security, it also warns about names in a requirement that do not exist. Wit
 	flags.StringVar(&o.NodeName, "node-name", "", "`name` in the certificates of all nodes, if they are your own (default "+gateway.SharedName+")")
 	flags.BoolVar(&o.GRPC, "grpc", false, "the service speaks gRPC")
 	flags.BoolVar(&o.WebSocket, "websocket", false, "the service accepts WebSockets")
-	flags.DurationVar(&o.Timeout, "idle-timeout", 0, "how long a response, such as a stream of events, may pause (default: the gateway's, or 1h with --grpc or --websocket)")
+	cli.DurationVar(flags, &o.Timeout, "idle-timeout", 0, "how long a response, such as a stream of events, may pause (default: the gateway's, or 1h with --grpc or --websocket)")
 	flags.Uint16Var(&o.Idle, "idle-connections", 0, "`number` of idle connections that nginx keeps to each upstream; raise it for a busy service (default 8; with --services '*/*', its share of 320, at most 128)")
 	flags.StringSliceVar(&o.Public, "public", nil, "a `path` that needs no token, with everything below it, such as /healthz; can be repeated")
 	flags.BoolVar(&o.Preflight, "cors-preflight", false, "let CORS preflight requests reach the service without a token")

@@ -13,6 +13,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/internal/resource"
 	"jeton/internal/system/localfile"
+	"jeton/internal/text/timevalue"
 	"jeton/security/trust"
 )
 
@@ -86,6 +87,9 @@ func (flags fieldFlags) read(p *cli.Program) (resource.Body, error) {
 			resource.Set(given, f.Key, values)
 		case f.Type == resource.Claims:
 			resource.Set(given, f.Key, map[string]string(flag.Value.(claimsFlag)))
+		case f.Duration:
+			converted, _ := timevalue.APIDuration(text) // the node refuses any other value, and names the limits
+			resource.Set(given, f.Key, cmp.Or(converted, text))
 		case f.Type == resource.Word, f.Type == resource.Prose, text == "":
 			resource.Set(given, f.Key, text)
 		case f.Type == resource.KeySet:

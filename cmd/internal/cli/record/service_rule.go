@@ -32,7 +32,7 @@ func (rules rulesFlag) Set(text string) error {
 	}
 	rule := resource.Body{}
 	var faults []string
-	for _, condition := range strings.Fields(conditions) {
+	for _, condition := range splitConditions(conditions) {
 		key, values, _ := strings.Cut(condition, "=")
 		if fault := ruleKeyFault(key); fault != "" {
 			faults = append(faults, fault)
@@ -49,28 +49,51 @@ func (rules rulesFlag) Set(text string) error {
 	return nil
 }
 
+// splitConditions splits a rule at its spaces, except for the spaces in a time, as in expires=2027-06-01 14:00 UTC.
+func splitConditions(text string) (conditions []string) {
+	for _, word := range strings.Fields(text) {
+		last := len(conditions) - 1
+		isCondition := strings.Contains(word, "=") || ruleKeyFault(word) == ""
+		if !isCondition && last >= 0 && strings.HasPrefix(conditions[last], "expires=") {
+			conditions[last] += " " + word
+		} else {
+			conditions = append(conditions, word)
+		}
+	}
+	return conditions
+}
+
 func setExpiry(rule resource.Body, text string) error {
 	if rule["expires"] != nil {
 		return errors.New("is given twice; keep one of the values")
 	}
-	expires, err := timevalue.ParseDeadline(text, time.Now())
+	expires, err := timevalue.ReadDeadline(text, time.Now())
 	if err == nil {
 		resource.Set(rule, "expires", timevalue.InstantText(expires))
 	}
 	return err
 }
 
+// ruleExpiry returns the zero time for a permanent rule.
+func ruleExpiry(rule resource.Body) time.Time {
+	expires, _ := timevalue.ParseInstant(resource.Value[string](rule, "expires")) // a node or setExpiry has checked it
+	return expires
+}
+
 // noteExpiries shows the time that each duration has become.
 func (rules rulesFlag) noteExpiries(p *cli.Program) {
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
-		text := resource.Value[string](rules[name], "expires")
-		switch expires, err := timevalue.ParseInstant(text); {
-		case err != nil: // the rule is permanent
-		case expires.After(time.Now()):
-			p.Notef("note: the rule %s expires at %s", name, text)
-		default:
-			p.Notef("note: the rule %s admits nothing, because it already expired at %s", name, text)
+		if expires := ruleExpiry(rules[name]); !expires.IsZero() {
+			noteExpiry(p, name, expires)
 		}
+	}
+}
+
+func noteExpiry(p *cli.Program, rule string, expires time.Time) {
+	if expires.After(time.Now()) {
+		p.Notef("note: the rule %s expires at %s", rule, timevalue.InstantText(expires))
+	} else {
+		p.Notef("note: the rule %s admits nothing, because it already expired at %s", rule, timevalue.InstantText(expires))
 	}
 }
 

@@ -40,7 +40,7 @@ find its address.`,
 			return notReady(c, c.Explained(c.API.Ready(cmd.Context())))
 		},
 	}
-	cmd.Flags().DurationVar(&timeout, "timeout", 3*time.Second, "how long to wait for the response")
+	cli.DurationVar(cmd.Flags(), &timeout, "timeout", 3*time.Second, "how long to wait for the response")
 	local.Register(cmd.Flags())
 	return cmd
 }
@@ -99,7 +99,7 @@ three:
 	}
 	cmd.Flags().Var(status, "wait-for-status", "wait until the cluster has this status or a better one")
 	cmd.Flags().StringVar(&nodes, "wait-for-nodes", "", "wait until this `number` of nodes answer, such as 3 or '>=3'")
-	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "how long to wait")
+	cli.DurationVar(cmd.Flags(), &timeout, "timeout", time.Minute, "how long to wait")
 	output := cli.OutputFlag(cmd.Flags())
 	f.Register(cmd.Flags())
 	cmd.RunE = p.WithWaitingClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
