@@ -3,6 +3,7 @@ package services_test
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -34,7 +35,9 @@ func TestAReviewListsEverybodyWhoMayCall(t *testing.T) {
 		hasRow(t, rows, "roles='=1+1|")
 		o.Prints(o.Do("service rules shop/orders"), 0, "reports accounts=billing/* GET /orders never none since", "(expired)", "(public) (anybody)")
 		o.Exits(1, "service rules shop/other", "does not exist")
-		o.Exits(1, "service rules other/*", "does not exist")
+		if table := o.Must("service", "rules", "shop"); regexp.MustCompile(`\d \d\d:\d\d`).MatchString(table) || !story.LineWith(table, "incident-42", "Z (expired)") {
+			t.Errorf("a time has no zone:\n%s", table)
+		}
 
 		story.Holder(t, o.Node, "kim", shopTeam)
 		var all struct {
@@ -44,6 +47,29 @@ func TestAReviewListsEverybodyWhoMayCall(t *testing.T) {
 		text := o.As("kim", "a-long-password").Must("service", "rules", "*/*", "-o", "json")
 		if json.Unmarshal([]byte(text), &all) != nil || len(all.Rules) != 4 || all.Rules[3].Rule != "web" || !all.Complete {
 			t.Errorf("the team sees %s", text)
+		}
+	})
+}
+
+func TestAReviewSelectsServicesLikeEveryList(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o := commandtest.NewOperator(t).WithAccounts("shop/web")
+		o.Must("service", "create", "shop/orders", "--rule", "web: accounts=shop/web")
+		o.Calls("shop/web", "GET /orders", 200)
+		for _, list := range []string{"rules", "callers"} {
+			command := "service " + list
+			for _, selection := range []string{"", " shop", " shop/", " s*", " */*"} {
+				o.Prints(o.Do(command+selection), 0, "shop/orders")
+			}
+			for _, selection := range []string{" bank", " bank/*"} {
+				o.Succeeds(command+selection, "SERVICE", "nothing that you may see matches")
+				o.Succeeds(command+selection+" -o csv", "service,mode,")
+				o.Succeeds(command+selection+" -o json", `"`+list+`": []`, `"complete": true`)
+			}
+			o.Exits(1, command+" shop/other", "service shop/other does not exist")
+			o.Exits(1, command+" shop/other -o csv", "service shop/other does not exist")
+			o.Exits(64, command+" shop/orders/web", "NAMESPACE/NAME")
 		}
 	})
 }

@@ -18,14 +18,14 @@ import (
 
 func serviceRulesCommand(g *group) *cobra.Command {
 	var output *cli.Choice
-	cmd := g.onRecord("rules", "List who may call services, for an access review", func(ctx context.Context, c *cli.Client, pattern string) error {
+	cmd := g.onServices("rules", "List who may call services, for an access review", func(ctx context.Context, c *cli.Client, selected cli.Selection) error {
 		header := []string{"SERVICE", "RULE", "WHO", "METHODS", "PATHS", "EXPIRES", "LAST CALL"}
-		return review[service.Service, access]{key: "rules", header: header, rowsOf: accessTo, cells: access.row}.print(ctx, g, c, output, pattern)
+		return review[service.Service, access]{key: "rules", header: header, rowsOf: accessTo, cells: access.row}.print(ctx, g, c, output, selected)
 	})
-	cmd.Use = "rules PATTERN"
 	cmd.Long = `List who may call the matching services that you may see. Every rule has a row, even if it is
 unused or has expired. Public paths, CORS preflights and observed services have rows too, because
-they need no credential.
+they need no credential. Times are in UTC.
+` + cli.SelectionUsage + `
 
     jeton service rules shop/orders
     jeton service rules '*/*' -o csv > review.csv
@@ -121,6 +121,7 @@ func (a access) who() string {
 	return cmp.Or(strings.Join(conditions, " "), "(anybody)")
 }
 
+// lastCall is in UTC, like the expiry in the same row.
 func (a access) lastCall() string {
 	switch {
 	case a.Usage == usageNotCounted:
@@ -128,9 +129,9 @@ func (a access) lastCall() string {
 	case a.Usage == usageUnknown:
 		return "unknown"
 	case a.Usage == usageUnused:
-		return "none since " + cli.Minute(a.Since)
+		return "none since " + cli.CSVTime(a.Since)
 	case !a.Complete:
-		return cli.Minute(a.LastSeen) + " or later"
+		return cli.CSVTime(a.LastSeen) + " or later"
 	}
-	return cli.Minute(a.LastSeen)
+	return cli.CSVTime(a.LastSeen)
 }

@@ -18,9 +18,10 @@ import (
 
 func serviceCallersCommand(g *group) *cobra.Command {
 	var output *cli.Choice
-	cmd := g.onRecord("callers", "Show who called a service, who is refused, and which rules are unused", func(ctx context.Context, c *cli.Client, name string) error {
-		if output.Value == "csv" || strings.ContainsAny(name, "*?") {
-			return reviewCallers(ctx, g, c, output, name)
+	cmd := g.onServices("callers", "Show who called a service, who is refused, and which rules are unused", func(ctx context.Context, c *cli.Client, selected cli.Selection) error {
+		name := selected.Account()
+		if output.Value == "csv" || name == "" {
+			return reviewCallers(ctx, g, c, output, selected)
 		}
 		all, err := callersOf(ctx, c, name)
 		if err != nil {
@@ -47,8 +48,8 @@ func serviceCallersCommand(g *group) *cobra.Command {
 			return err
 		})
 	})
-	cmd.Long = `Show who called a service, who is refused, and which rules are unused. With * or ? in the name,
-it lists the callers of all matching services that you may see.
+	cmd.Long = `Show who called a service, who is refused, and which rules are unused. With a pattern or a
+namespace, it lists the callers of all matching services that you may see.
 
     jeton service callers shop/orders
     jeton service callers '*/*' -o csv > callers.csv

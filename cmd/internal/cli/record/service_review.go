@@ -6,12 +6,31 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
+	"github.com/spf13/cobra"
+
 	"jeton/cmd/internal/cli"
-	"jeton/internal/text/wildcard"
 	"jeton/security/service"
 )
+
+// onServices returns a command whose optional argument selects services, as the argument of a list does.
+func (g *group) onServices(verb, short string, run func(ctx context.Context, c *cli.Client, selected cli.Selection) error) *cobra.Command {
+	return &cobra.Command{
+		Use:   verb + " [PATTERN]",
+		Short: short,
+		Args: cobra.MatchAll(cli.SelectionArg, func(_ *cobra.Command, args []string) error {
+			if strings.Count(string(cli.Select(args)), "/") > 1 {
+				return cli.UsageErrorf("the service must have the form NAMESPACE/NAME, such as shop/orders")
+			}
+			return nil
+		}),
+		RunE: g.p.WithClient(&g.flags, func(ctx context.Context, c *cli.Client, args []string) error {
+			return run(ctx, c, cli.Select(args))
+		}),
+	}
+}
 
 // reviewedCalls is a row of service callers. It says by itself whether the rows of its service are complete,
 // because a file outlives the warnings of its command.
@@ -36,8 +55,8 @@ func (c reviewedCalls) row() []string {
 	return append([]string{c.Service}, callsTable("", callerName, []service.Calls{c.Calls}).Rows[0]...)
 }
 
-// reviewCallers lists the callers of all services that match a pattern.
-func reviewCallers(ctx context.Context, g *group, c *cli.Client, output *cli.Choice, pattern string) error {
+// reviewCallers lists the callers of the selected services.
+func reviewCallers(ctx context.Context, g *group, c *cli.Client, output *cli.Choice, selected cli.Selection) error {
 	rowsOf := func(name string, _ struct{}, all service.Callers) (rows []reviewedCalls) {
 		for _, calls := range all.Callers {
 			calls.Service = name
@@ -46,7 +65,7 @@ func reviewCallers(ctx context.Context, g *group, c *cli.Client, output *cli.Cho
 		return rows
 	}
 	header := append([]string{"SERVICE"}, callsTable("CALLER", callerName, nil).Header...)
-	return review[struct{}, reviewedCalls]{key: "callers", header: header, rowsOf: rowsOf, cells: reviewedCalls.row}.print(ctx, g, c, output, pattern)
+	return review[struct{}, reviewedCalls]{key: "callers", header: header, rowsOf: rowsOf, cells: reviewedCalls.row}.print(ctx, g, c, output, selected)
 }
 
 // review is a list whose rows follow from the settings and the calls of services.
@@ -57,18 +76,23 @@ type review[Settings service.Service | struct{}, Row cli.CSVRow] struct {
 	cells  func(Row) []string // of the table
 }
 
-// print lists the rows of all services that match a pattern, and warns if their counts are incomplete.
-func (r review[Settings, Row]) print(ctx context.Context, g *group, c *cli.Client, output *cli.Choice, pattern string) error {
+// print lists the rows of the selected services, and warns if their counts are incomplete.
+func (r review[Settings, Row]) print(ctx context.Context, g *group, c *cli.Client, output *cli.Choice, selected cli.Selection) error {
 	var names []string
 	settings := map[string]Settings{}
-	err := eachSelected(ctx, c, g.kind, cli.Selection(pattern), func(s shown[Settings]) error {
-		if wildcard.Match(pattern, s.Name) {
+	err := eachSelected(ctx, c, g.kind, selected, func(s shown[Settings]) error {
+		if selected.Has(s.Name) {
 			names, settings[s.Name] = append(names, s.Name), s.value
 		}
 		return nil
 	})
-	if err != nil || names == nil {
-		return cmp.Or(err, unlisted(c, g.kind, pattern))
+	switch {
+	case err != nil:
+		return err
+	case names == nil && selected.Account() != "":
+		return unlisted(c, g.kind, selected.Account())
+	case names == nil:
+		defer g.p.NoteNoMatch(selected)
 	}
 	list := cli.NewListing(g.p.Stdout, output, r.key, r.header, r.cells)
 	var incomplete []string
