@@ -100,6 +100,7 @@ var excused = map[string]string{
 		jeton service-tokens list, jeton users list, jeton token show, jeton ca cert`,
 	"it is the drawn create --replace, except that it refuses a missing record": `jeton account update, jeton trust update, jeton issuer update,
 		jeton service update, jeton user update, jeton role update, jeton role-mapping update`,
+	"it puts a service like the drawn create --replace, with one expiry changed":                "jeton service extend",
 	"the estate starts its nodes with nodetest, which can crash them and set their clocks":      "jeton start, jeton init, jeton dev",
 	"a step sends its request without the command":                                              "jeton logout",
 	"it edits a node's files like the drawn commands, and the tests of filetools have the rest": "jeton reset-password, jeton users passwd, jeton users roles",

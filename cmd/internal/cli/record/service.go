@@ -38,6 +38,7 @@ If the service checks its callers' keys itself, add --forward-keys to the first 
 		serviceListCommand(g),
 		serviceShowCommand(g),
 		g.asking(serviceWriteCommand(g, Update)),
+		serviceExtendCommand(g),
 		serviceRulesCommand(g),
 		serviceCallersCommand(g),
 		serviceSuggestCommand(g),
@@ -72,6 +73,7 @@ func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
     jeton service create shop/orders --service-url https://orders.example --rule 'web: accounts=shop/web'
     jeton service create shop/orders --upstream http://127.0.0.1:8080 --observe`,
 		updateHelp: `--rule adds a rule, or replaces the rule with the same name. --public replaces all public paths.
+To change only when a rule expires, use 'jeton service extend'.
 
     jeton service update shop/orders --rule 'reports: accounts=billing/* methods=GET paths=/orders'
     jeton service update shop/orders --rule 'oncall: people=shop-oncall'
