@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -102,7 +103,8 @@ func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
 			MissingRoles: v.MissingRoles, MissingAccounts: v.MissingAccounts, Tokens: v.Tokens, CutsOffRecentCaller: v.CutsOffRecentCaller,
 		}
 		if v.Err != nil && len(r.changeCodes) < maxChangeCodes {
-			r.changeCodes.Set(strconv.Itoa(i), string(errcode.Of(v.Err)))
+			f, _ := describe(r, v.Err) // reason has logged an unknown error
+			r.changeCodes.Set(strconv.Itoa(i), string(cmp.Or(f.code, errcode.Other)))
 		}
 		if v.Completed != nil {
 			checked.Body = rawJSON(v.Completed)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/errcode"
 	"jeton/internal/person"
 	"jeton/security/account"
 	"jeton/security/internal/lifetime"
@@ -206,7 +207,7 @@ func (q *creatorSearch) checkUnrecorded(name string) error {
 	if meant := person.Meant(name, names); meant != "" {
 		advice = "did you mean " + meant + "?"
 	}
-	return &ArgumentError{"nobody is named " + name + " in the records that you may see; " + advice}
+	return errcode.UnknownUser.Wrap(&ArgumentError{"nobody is named " + name + " in the records that you may see; " + advice})
 }
 
 // CreatorsTokens are the tokens whose current value, or whose old value in its grace period, somebody was given.

@@ -33,6 +33,7 @@ const (
 	UnknownRoleField  Code = "unknown_role_field"
 	UnknownRoute      Code = "unknown_route"
 	UnknownSetting    Code = "unknown_setting"
+	UnknownUser       Code = "unknown_user"
 )
 
 func (c Code) Error() string { return string(c) }

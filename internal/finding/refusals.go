@@ -15,7 +15,7 @@ const manyRefusals = 25
 
 var refusalRemedies = map[string]string{
 	reason.NoRule:            "if the calls should pass, add a rule, which 'jeton service suggest' can draft",
-	reason.RuleExpired:       "stop the caller, or postpone the expiry; 'jeton service show' marks the rule",
+	reason.RuleExpired:       "stop the caller, or postpone the expiry with 'jeton service extend'; 'jeton service show' marks the rule",
 	reason.Expired:           "rotate the token, and give the caller the new secret",
 	reason.Rotated:           "give the caller the new secret",
 	reason.Revoked:           "give the caller a new token, or stop it",

@@ -24,12 +24,12 @@ const detailed = " --detailed-exit-codes"
 
 // withoutClient matches the commands that do not send a user's credentials to a cluster. Every other command must
 // keep the rules of this file.
-var withoutClient = regexp.MustCompile(`^(dev|start|init|ready|join-secret|reset-password|service-tokens|users|node recover|backup inspect|version|guard|proxy|enroll|login|logout|token renew)\b`)
+var withoutClient = regexp.MustCompile(`^(dev|start|init|ready|join-secret|reset-password|service-tokens|users|node recover|backup inspect|ca cert|version|guard|proxy|enroll|login|logout|token renew)\b`)
 
 // sampleArguments has arguments that name nothing, by the placeholder in a command's usage.
 var sampleArguments = map[string]string{
 	"ACCOUNT": "absent/web", "ACCOUNT/NAME": "absent/web/host1", "ACCOUNT[/NAME]": "absent/web/host1", "SERVICE": "absent/orders",
-	"NAME": "absent", "RULE": "absent", "PATTERN": "absent/orders", "ID...": "absent",
+	"NAME": "absent", "ID...": "absent",
 }
 
 // sampleLines has what follows a command's name, for the commands that need more than sampleArguments.
@@ -41,19 +41,21 @@ func sampleLines(t *testing.T, backup string) map[string]string {
 		"backup restore":      backup,
 		"backup save":         filepath.Join(t.TempDir(), "saved"),
 		"gateway":             "nginx --services absent/orders",
-		"issuer create":       "absent --preset github",
+		"issuer create":       "absent --issuer-url https://127.0.0.1:1 --audience jeton --allow-private-addresses",
 		"issuer update":       "absent --audience new",
 		"node confirm-time":   time.Now().Format(time.DateOnly),
 		"role update":         "absent --manage absent/*",
 		"role-mapping create": "absent --group staff --role viewer",
 		"role-mapping update": "absent --role viewer",
+		"service callers":     "absent/orders",
+		"service rules":       "absent/orders",
 		"service extend":      "absent/orders absent --expires 4h",
 		"service update":      "absent/orders --description new",
 		"settings set":        "service_token.max_lifetime=90d",
 		"token import":        file("account,name,value\nabsent/web,old,legacy_3f9a1c7e5b2d48a6c0e1\n"),
-		"trust create":        "absent/web/main --issuer absent --subject main",
-		"trust explain":       "--jwt-file " + file("eyJ.e30.e30"),
-		"trust update":        "absent/web/main --subject main",
+		"trust create":        "absent/web/main --issuer absent --claim sub=main",
+		"trust explain":       "--jwt-file " + file(foreignJWT),
+		"trust update":        "absent/web/main --claim sub=main",
 		"user update":         "absent --role viewer",
 	}
 }
@@ -133,6 +135,7 @@ func TestEveryCreationSaysThatItsNameIsTaken(t *testing.T) {
 
 // creations returns the commands create, in an order in which they succeed.
 func creations(admin commandtest.Operator) []clientCommand {
+	admin.Succeeds("settings set oauth.issuer=https://jeton.example") // for the trust
 	all := slices.DeleteFunc(clientCommands(admin), func(cmd clientCommand) bool { return cmd.Name() != "create" })
 	trust := slices.IndexFunc(all, func(cmd clientCommand) bool { return cmd.name == "trust create" }) // it needs the issuer
 	return slices.Concat(all[:trust], all[trust+1:], all[trust:trust+1])

@@ -88,7 +88,7 @@ func TestExtendingARuleKeepsAConcurrentChange(t *testing.T) {
 
 		overtaken(1, describe).Succeeds(extend + "2040-01-01T00:00:00Z")
 		o.Succeeds("service show shop/orders", "change-1", "2040-01-01T00:00:00Z")
-		overtaken(100, func(read int32) string { return describe(read + 1) }).Exits(exit.Failed, extend+"4h", "jeton: conflict: other clients", "changed nothing")
+		overtaken(100, func(read int32) string { return describe(read + 1) }).Exits(exit.Failed, extend+"4h", "jeton: other clients", "changed nothing")
 		overtaken(1, func(int32) string { return "--remove-rule incident" }).Exits(exit.Failed, extend+"4h", "rule incident does not exist")
 		o.Calls("ops/repair", "GET /admin", http.StatusForbidden)
 	})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -44,6 +45,19 @@ func holdsEverywhere(w commandtest.Operator, o commandtest.Outcome) {
 	if o.Code != 0 || strings.Contains(o.Stderr, "unreachable") || strings.Contains(o.Stdout, `"pending"`) {
 		w.Errorf("expected no warning: %+v", o)
 	}
+}
+
+func TestARevocationThatMayNotHoldEverywhereNeverPassesForDone(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := newCatalog(t)
+		loseGuard(w)
+		const revoke = "token revoke shop/web/t --ignore-not-found"
+		w.Exits(exit.Uncertain, revoke+" --detailed-exit-codes", "was revoked", catalogWarning)
+		w.Exits(exit.Uncertain, revoke+" --detailed-exit-codes", "ignored", catalogWarning)
+		w.Exits(exit.Uncertain, "token revoke shop/web/t --detailed-exit-codes", catalogWarning)
+		w.Succeeds(revoke+" -o json", `"not_found"`, `"pending"`, catalogWarning)
+	})
 }
 
 func TestACommandThatFindsNothingToRevokeStillWarns(t *testing.T) {

@@ -1,7 +1,6 @@
 package apply
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -129,8 +128,8 @@ func (p *Plan) annotate(w *Wanted, checked map[ID]client.CheckedChange, o Option
 	problems, missing := p.problems, 0
 	for _, s := range p.Steps {
 		result, want := checked[s.ID], w.records[s.ID]
-		if !o.CompareOnly {
-			result.Error = cmp.Or(result.Error, result.Denied)
+		if !o.CompareOnly && result.Error == "" && result.Denied != "" {
+			result.Error, result.Code = result.Denied, string(errcode.Forbidden)
 		}
 		switch {
 		case result.Error != "" && s.Action == Delete:

@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,7 +77,7 @@ func (p *Plan) Run(ctx context.Context, c Cluster, progress func(finished int)) 
 		}
 		rest = rest[n:]
 	}
-	return p.failure(r.err)
+	return p.failure(r.err, r.failure)
 }
 
 type run struct {
@@ -88,6 +89,7 @@ type run struct {
 	finished  int
 	stopped   bool
 	conflicts []*Step
+	failure   error // of the first step that has failed
 }
 
 func (r *run) phase(ctx context.Context, steps []Step) {
@@ -155,6 +157,7 @@ func (r *run) finish(s *Step, err error) {
 		s.Outcome, s.Error, r.stopped = Unknown, err.Error(), true
 	default:
 		s.Outcome, s.Error, r.stopped = Failed, err.Error(), true
+		r.failure = cmp.Or(r.failure, err)
 	}
 	r.finished++
 	r.progress(r.finished)
@@ -173,7 +176,7 @@ func (r *run) settleConflicts(ctx context.Context) {
 		if err == nil && exists == (s.Action != Delete) && same(s.Kind, have.Body, s.After) {
 			s.Outcome, s.Error = Done, ""
 		} else {
-			r.stopped = true
+			r.stopped, r.failure = true, cmp.Or(r.failure, ErrConflict)
 		}
 	}
 	r.conflicts = nil
@@ -200,12 +203,13 @@ func (r *run) confirmDeletions(ctx context.Context, steps []Step) {
 	for i, s := range steps {
 		if deletesAccount(s) && changed[s.Name] {
 			steps[i].Outcome, steps[i].Error, r.stopped = Failed, ErrConflict.Error(), true
+			r.failure = ErrConflict
 		}
 	}
 }
 
 // failure returns nil if every step is done. Otherwise it describes the steps that were tried.
-func (p *Plan) failure(cause error) error {
+func (p *Plan) failure(cause, ofStep error) error {
 	lines := map[Outcome][]string{}
 	for _, s := range p.Steps {
 		line := fmt.Sprintf("%s: %s %s", s.Outcome, s.Action, s.ID)
@@ -223,5 +227,15 @@ func (p *Plan) failure(cause error) error {
 	if cause != nil {
 		text += "\n" + cause.Error()
 	}
-	return errors.New(text + "\nThe command is safe to repeat: it makes a new plan for what is left. Add --dry-run to see that plan first.")
+	return &stoppedError{text + "\nThe command is safe to repeat: it makes a new plan for what is left. Add --dry-run to see that plan first.", cmp.Or(ofStep, cause)}
 }
+
+// stoppedError lists the outcomes of a run's steps. It wraps the error that has stopped the run, for the exit code.
+type stoppedError struct {
+	text  string
+	cause error
+}
+
+func (e *stoppedError) Error() string { return e.text }
+
+func (e *stoppedError) Unwrap() error { return e.cause }

@@ -31,6 +31,7 @@ type Client struct {
 	Unattended    bool          // errors go to a server's log or its callers, who would not start a node
 	flags         string        // by which the user chose the cluster and the credentials
 	warnings      *nodeWarnings // nil: they are not printed
+	progress      *progress     // nil: it is not recorded
 
 	enrolled   bool   // see ClientFlags.Enrolled
 	urlFile    string // has the nodes' addresses; "" if a flag or a variable has them
@@ -98,7 +99,7 @@ func (c *Client) RoundTrip(req *http.Request) (response *http.Response, err erro
 		response, err = c.HTTP.Do(req)
 	}
 	if err == nil && response.StatusCode/100 == 2 && isChange(req) {
-		RecordChange(req.Context())
+		c.MarkChanged()
 	}
 	if err == nil && c.warnings != nil {
 		c.warnings.print("warning", response.Header.Get("X-Jeton-Warning"))

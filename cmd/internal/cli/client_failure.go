@@ -110,6 +110,9 @@ func (c *Client) Explained(err error) error {
 	if _, done := errors.AsType[*explainedError](err); done || err == nil {
 		return err
 	}
+	if errors.Is(err, jetonclient.ErrOutcomeUnknown) { // the command may reword the error, and drop its type
+		c.MarkChanged()
+	}
 	var each interface{ Unwrap() []error }
 	var failures []error
 	if errors.Is(err, jetonclient.ErrUnavailable) && errors.As(err, &each) {
@@ -125,8 +128,6 @@ func (c *Client) Explained(err error) error {
 	failed, unreachable := errors.AsType[*url.Error](err)
 	at := c.Where(err)
 	switch {
-	case responded && errors.Is(err, jetonclient.ErrOutcomeUnknown): // also for a change whose response is unreadable
-		return Uncertain.Errorf("%w", at.refusal(refused))
 	case responded:
 		return at.refusal(refused)
 	case !unreachable: // report adds the prefix to every error

@@ -21,7 +21,7 @@ type Directory interface {
 // directory, and sends token, which may be nil. Unless allow is nil, it must accept each node's address.
 // Use only API and the methods that explain its errors.
 func (p *Program) ServerClient(f ClientFlags, token jetonclient.Source, allow func(*url.URL) error, log *slog.Logger) (_ *Client, err error) {
-	c := &Client{Unattended: true, remembered: f.rememberedURL != "", enrolled: f.Enrolled != nil, flags: f.Words(), URLFromEnv: p.urlFromEnv(f.url)}
+	c := &Client{Unattended: true, remembered: f.rememberedURL != "", enrolled: f.Enrolled != nil, flags: f.Words(), URLFromEnv: p.urlFromEnv(f.url), progress: p.progress}
 	c.staleCAAdvice = p.staleCAAdvice(f)
 	c.HTTP = p.httpClientFor(nil) // tells Where about proxies
 	config := jetonclient.Config{CAFile: p.caFile(f), Token: token, Dialer: p.Machine.Dialer(ConnectTimeout), Logger: log}

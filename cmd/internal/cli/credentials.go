@@ -158,7 +158,7 @@ func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Client{HTTP: p.httpClientFor(cas), cas: cas, staleCAAdvice: p.staleCAAdvice(f), remembered: f.rememberedURL != "", URLFromEnv: p.urlFromEnv(f.url), flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
+	return Client{HTTP: p.httpClientFor(cas), cas: cas, staleCAAdvice: p.staleCAAdvice(f), remembered: f.rememberedURL != "", URLFromEnv: p.urlFromEnv(f.url), flags: f.Words(), warnings: &nodeWarnings{p: p}, progress: p.progress}.to(nodes...)
 }
 
 func (p *Program) caFile(f ClientFlags) string {

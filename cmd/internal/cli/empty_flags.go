@@ -16,13 +16,14 @@ var fallbacks = map[string]fallback{
 	"cacert":            {"JETON_CACERT", "the default CA"},
 	"config":            {"JETON_PATH_CONF", "the default directory"},
 	"data":              {"", "a temporary directory"},
-	"from-backup":       {"", "the running cluster"},
+	"names-file":        {"", "its argument"},
 	"jwt-file":          {"JETON_JWT_FILE", "the default source of a JWT"},
 	"new-password-file": {"", "the terminal or stdin"},
 	"node-url":          {"JETON_URL", "the default address"},
 	"passphrase-file":   {"", "no passphrase"},
 	"upstream-cacert":   {"", "the system's list of CAs"},
 	"url":               {"JETON_URL", "the default address"},
+	"value-file":        {"", "its argument"},
 }
 
 // warnAboutEmptyFlags names each empty flag that the command ignores, and what the command uses instead.

@@ -34,7 +34,7 @@ func (c *Client) WhyNoAccount(ctx context.Context, name string) error {
 	case IsStatus(err, http.StatusForbidden):
 		return &MissingError{Kind: "account", Name: name, Hidden: true, Advice: "list those that you may see with: " + c.Command("jeton account list", "")}
 	case hasTokens:
-		return &MissingError{Kind: "account", Name: name, Advice: "it was deleted and no node accepts its tokens, but they are still stored; finish the deletion with: " + c.Command("jeton account delete", "--force", name)}
+		return &MissingError{Kind: "account", Name: name, Advice: "no node accepts its tokens, but they are still stored; " + c.LeftoverAdvice(name)}
 	}
 	return c.Missing("account", name)
 }

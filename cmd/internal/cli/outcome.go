@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
 	jetonclient "jeton/client"
+	"jeton/internal/errcode"
 )
 
 // Outcome is an exit code of --detailed-exit-codes. None is 2, with which Go ends a panic.
@@ -46,96 +48,100 @@ func (e *outcomeError) Unwrap() error { return e.error }
 var outcomes = []struct {
 	outcome Outcome
 	errors  []error
+	codes   []errcode.Code
 }{
-	{Uncertain, []error{jetonclient.ErrOutcomeUnknown}},
-	{Denied, []error{jetonclient.ErrUnauthenticated, jetonclient.ErrForbidden, ErrEmptyCredential, ErrNeedsSignIn, ErrOtherCluster}},
-	{Unavailable, []error{jetonclient.ErrUnavailable}},
-	{Conflict, []error{jetonclient.ErrExists, jetonclient.ErrConflict}},
-	{NotFound, []error{jetonclient.ErrNotFound}},
-	{No, nil},
+	{Uncertain, []error{jetonclient.ErrOutcomeUnknown}, nil},
+	{Denied, []error{jetonclient.ErrUnauthenticated, jetonclient.ErrForbidden, ErrEmptyCredential, ErrNeedsSignIn, ErrOtherCluster}, []errcode.Code{errcode.Forbidden}},
+	{Unavailable, []error{jetonclient.ErrUnavailable}, nil},
+	{Conflict, []error{jetonclient.ErrExists, jetonclient.ErrConflict}, []errcode.Code{errcode.DuplicateURL, errcode.LeftoverTokens}},
+	{NotFound, []error{jetonclient.ErrNotFound}, []errcode.Code{errcode.UnknownIssuer, errcode.UnknownUser}},
+	{No, nil, nil},
 }
 
-func outcomeOf(err error) Outcome {
+// codeOf returns the detailed exit code of a failure that has changed nothing.
+func codeOf(err error) int {
+	is := func(target error) bool { return errors.Is(err, target) }
+	has := func(code errcode.Code) bool { return HasCode(err, code) }
 	for _, row := range outcomes {
-		for _, target := range append([]error{row.outcome}, row.errors...) {
-			if errors.Is(err, target) {
-				return row.outcome
-			}
+		if is(row.outcome) || slices.ContainsFunc(row.errors, is) || slices.ContainsFunc(row.codes, has) {
+			return int(row.outcome)
 		}
 	}
 	if IsStatus(err, http.StatusConflict) { // the change is impossible in the cluster's present state
-		return Conflict
+		return int(Conflict)
 	}
 	return exitFailed
 }
 
-// progress is what a command's error does not say about its outcome.
+// progress is what a command's error does not say about its outcome. A command can send several requests at the
+// same time.
 type progress struct {
-	detailed bool // --detailed-exit-codes was given
-
-	changed, partial, no atomic.Bool // a command can send several requests at the same time
+	changed atomic.Bool // the cluster has or may have changed, so a failure is a partial outcome
+	partial atomic.Bool // a warning has said that the answer or the change is incomplete
+	no      atomic.Bool
 }
 
 // OfferDetailedExitCodes adds the flag to all commands below root.
 func (p *Program) OfferDetailedExitCodes(root *cobra.Command) {
-	p.progress = new(progress)
-	root.PersistentFlags().BoolVar(&p.progress.detailed, "detailed-exit-codes", false,
+	root.PersistentFlags().BoolVar(&p.detailed, "detailed-exit-codes", false,
 		"exit with 3 if something does not exist, 4 if you are refused, 5 for a conflict, 6 if the cluster is unavailable, 7 if the outcome is unknown or partial, 8 if the answer is no")
 }
 
-// Partialf is Notef for a warning that the command's answer or change is incomplete.
-func (p *Program) Partialf(format string, a ...any) {
-	p.Notef(format, a...)
-	p.Conclude(Uncertain)
+// MarkPartial makes Uncertain the outcome of a command that has warned, and that may still succeed.
+func (p *Program) MarkPartial() {
+	if p.progress != nil {
+		p.progress.partial.Store(true)
+	}
 }
 
-// Conclude sets Uncertain or No as the outcome of a command that exits with 0 unless exit codes are detailed.
-func (p *Program) Conclude(o Outcome) {
-	switch {
-	case p.progress == nil:
-	case o == No:
+// Partialf is Notef and MarkPartial.
+func (p *Program) Partialf(format string, a ...any) {
+	p.Notef(format, a...)
+	p.MarkPartial()
+}
+
+// MarkNo makes No the outcome of a command that exits with 0 unless exit codes are detailed.
+func (p *Program) MarkNo() {
+	if p.progress != nil {
 		p.progress.no.Store(true)
-	default:
-		p.progress.partial.Store(true)
 	}
 }
 
 // exitCode returns the exit code of a command that has ended with err, which may be nil.
 func (p *Program) exitCode(err error) int {
-	g := p.progress
-	switch detailed := g != nil && g.detailed; {
-	case !detailed && err == nil:
-		return exitOK
-	case !detailed:
+	switch {
+	case !p.detailed && err != nil:
 		return exitFailed
-	case err == nil && g.no.Load(): // what the answer lacks could not make it a yes
-		return int(No)
-	case g.partial.Load(), p.pending.list() != nil, err != nil && g.changed.Load():
-		return int(Uncertain)
-	case err == nil:
+	case !p.detailed:
 		return exitOK
+	case err == nil && p.progress.no.Load(): // what the answer lacks could not make it a yes
+		return int(No)
+	case p.progress.partial.Load(), p.pending.list() != nil, err != nil && p.progress.changed.Load():
+		return int(Uncertain)
+	case err != nil:
+		return codeOf(err)
 	}
-	return int(outcomeOf(err))
+	return exitOK
 }
 
-type progressKey struct{} // its value is a *progress, which may be nil
+// MarkChanged records that the command has changed the cluster, or may have. A client does that itself, except for
+// a request with the context of MayNotChange.
+func (c *Client) MarkChanged() {
+	if c.progress != nil {
+		c.progress.changed.Store(true)
+	}
+}
 
-// MayNotChange returns a context for a request that can succeed without changing anything. If the response says
-// that something has changed, pass the original context to RecordChange.
+type mayNotChangeKey struct{}
+
+// MayNotChange returns a context for a request of which only the response says whether it has changed anything.
 func MayNotChange(ctx context.Context) context.Context {
-	return context.WithValue(ctx, progressKey{}, (*progress)(nil))
+	return context.WithValue(ctx, mayNotChangeKey{}, true)
 }
 
-// RecordChange records that the command has changed the cluster, so that a later failure is a partial outcome.
-func RecordChange(ctx context.Context) {
-	if g, _ := ctx.Value(progressKey{}).(*progress); g != nil {
-		g.changed.Store(true)
-	}
-}
-
-// isChange reports whether a request changes the cluster. Package client gives a POST that only reads an
-// Idempotency-Key.
+// isChange reports whether the success of a request changes the cluster. Package client gives an Idempotency-Key to
+// a POST that only reads.
 func isChange(req *http.Request) bool {
 	_, reads := req.Header["Idempotency-Key"]
-	return req.Method != http.MethodGet && req.Method != http.MethodHead && !reads
+	return req.Method != http.MethodGet && req.Method != http.MethodHead && !reads && req.Context().Value(mayNotChangeKey{}) == nil
 }

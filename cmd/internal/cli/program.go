@@ -46,7 +46,8 @@ type Program struct {
 	args     []string         // as they were given
 	parsed   bool             // the command line was parsed without an error
 	pending  *pendingServices // nil outside of Execute
-	progress *progress        // nil without OfferDetailedExitCodes
+	detailed bool             // --detailed-exit-codes was given
+	progress *progress        // nil outside of Execute
 	fatal    os.Signal        // of an ExitError
 }
 
@@ -70,8 +71,7 @@ func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []strin
 	root.SetOut(help)
 	root.SetErr(p.Stderr)
 	checkBuiltInArgs(root, words)
-	p.pending = new(pendingServices)
-	ctx = context.WithValue(ctx, progressKey{}, p.progress)
+	p.pending, p.progress = new(pendingServices), new(progress)
 	cmd, err := root.ExecuteContextC(jetonclient.WithPending(ctx, p.pending.add))
 	if cmd == root && !root.Flags().Parsed() {
 		_ = root.ParseFlags(words) // cobra has refused the first word, and the advice needs the next one too

@@ -33,7 +33,7 @@ func (p *Program) RevokeTokens(ctx context.Context, c *Client, names []string) (
 func (c *Client) RevokeBatch(ctx context.Context, names []string) (found []bool, err error) {
 	if found, err = c.API.RevokeTokens(MayNotChange(ctx), names); !HasCode(err, errcode.UnknownRoute) {
 		if slices.Contains(found, true) {
-			RecordChange(ctx)
+			c.MarkChanged()
 		}
 		return found, c.Explained(err)
 	}

@@ -121,6 +121,9 @@ func runApply(ctx context.Context, p *cli.Program, c *cli.Client, o applyOptions
 	// The steps may revoke the caller's own credential, so this comes first. Its failure must not prevent them.
 	doubt := unconfirmed(plan.Confirm(ctx, cluster.confirm))
 	if err := cmp.Or(runPlan(ctx, p, plan, cluster), doubt); err != nil {
+		if errors.Is(err, apply.ErrConflict) {
+			err = cli.Conflict.Errorf("%w", err)
+		}
 		return errors.Join(err, p.Print(o.output, plan, cli.Text("")))
 	}
 	if err := p.Print(o.output, plan, cli.Text("Applied.\n")); err != nil {
@@ -134,7 +137,7 @@ func unconfirmed(err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("the cluster matches the files, but has not confirmed that earlier revocations hold everywhere, so repeat the command: %w", err)
+	return cli.Uncertain.Errorf("the cluster matches the files, but has not confirmed that earlier revocations hold everywhere, so repeat the command: %w", err)
 }
 
 func makePlan(ctx context.Context, p *cli.Program, cluster configAPI, o applyOptions) (*apply.Plan, error) {

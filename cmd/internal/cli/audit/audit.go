@@ -73,6 +73,9 @@ each node that may lack events, and says before which time.
 		if err != nil {
 			return c.Explained(err)
 		}
+		if result.More && !flags.Changed("limit") {
+			p.MarkPartial()
+		}
 		if err := printAudit(p, output, result); err != nil || len(result.Events) > 0 {
 			return err
 		}
@@ -116,13 +119,13 @@ func printAudit(p *cli.Program, output *cli.Choice, result jetonclient.AuditResu
 		p.Notef("note: %s", note)
 	}
 	if searched && result.Complete != nil && !*result.Complete {
-		p.Notef("warning: the result is incomplete, so a missing event may still have happened")
+		p.Partialf("warning: the result is incomplete, so a missing event may still have happened")
 	}
 	if n := len(result.Events); result.More && n > 0 {
 		p.Notef("older events match too: raise --limit, or go on with --until %s", time.UnixMilli(result.Events[n-1].Time).UTC().Format(time.RFC3339Nano))
 	}
 	if !searched {
-		return errors.New("no node's audit log could be searched")
+		return cli.Uncertain.Errorf("no node's audit log could be searched")
 	}
 	return nil
 }

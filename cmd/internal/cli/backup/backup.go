@@ -163,7 +163,7 @@ func saveToFile(p *cli.Program, output *cli.Choice, path string, force, withCAKe
 func warnIfTooLarge(p *cli.Program, size int64) {
 	if err := backup.CheckSize(size); err != nil {
 		p.Warn([]string{"this backup cannot be restored: " + err.Error() + "; delete records that are not needed, and save again"})
-		p.Conclude(cli.Uncertain)
+		p.MarkPartial()
 	}
 }
 

@@ -156,7 +156,7 @@ func explained(c *cli.Client, err error) error {
 	refused, responded := errors.AsType[*client.Error](err)
 	switch {
 	case responded && refused.Type == "invalid_grant":
-		return errors.New(cli.Visible(refused.Reason))
+		return cli.Denied.Errorf("%s", cli.Visible(refused.Reason))
 	case !responded && errors.As(err, new(x509.UnknownAuthorityError)):
 		return errors.New("the CA in the string does not verify the nodes; if the cluster's CA was replaced, get a new string with 'jeton token rotate --enroll', " +
 			"and otherwise give the nodes' CA with --cacert")

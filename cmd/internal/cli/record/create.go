@@ -173,7 +173,7 @@ func update(ctx context.Context, c *cli.Client, kind jetonclient.Kind, name stri
 	case refused != nil:
 		return result, refused
 	case errors.Is(err, jetonclient.ErrConflict):
-		return result, fmt.Errorf("other clients keep changing %s %s, so this command changed nothing; run it again", noun(kind), cli.Visible(name))
+		return result, cli.Conflict.Errorf("other clients keep changing %s %s, so this command changed nothing; run it again", noun(kind), cli.Visible(name))
 	case cli.HasCode(err, errcode.LeftoverTokens):
 		return result, fmt.Errorf("%w\n%s", c.Explained(err), c.LeftoverAdvice(name))
 	}

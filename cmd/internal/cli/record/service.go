@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
@@ -233,17 +234,23 @@ func serviceExplainCommand(g *group) *cobra.Command {
 		if err := g.p.Print(output, e, cli.Text(text)); err != nil || e.Outcome == "allowed" || e.Outcome == "public" {
 			return err
 		}
-		if e.Outcome == "refused" {
-			return errors.New("this request would be refused")
+		if e.Outcome != "refused" {
+			return cli.Uncertain.Errorf("no rule is known to admit this request")
 		}
-		return errors.New("no rule is known to admit this request")
+		if q.Account != "" { // a misspelled account must not pass for the expected refusal
+			if _, err := c.Account(ctx, q.Account); err != nil && !errors.Is(err, cli.Denied) && !cli.IsStatus(err, http.StatusForbidden) {
+				return fmt.Errorf("this request would be refused; %w", err)
+			}
+		}
+		return cli.No.Errorf("this request would be refused")
 	})
 	cmd.Long = `Show which rule admits a request, or why none does. No request is sent to the service.
 
     jeton service explain shop/orders --account billing/report --method GET --path /orders/7/invoice
     jeton service explain shop/orders --people shop-oncall
 
-The exit code is 1 unless a rule admits the request or its path is public, also in mode observe.`
+The exit code is 1 unless a rule admits the request or its path is public, also in mode observe.
+With --detailed-exit-codes, only a refusal has the code 8.`
 	cmd.Flags().StringVar(&q.Account, "account", "", "the caller's `account`; without it, a caller without a credential")
 	cmd.Flags().StringArrayVar(&q.Roles, "role", nil, "a `role` to which the caller's token is narrowed; repeat it for several")
 	cmd.Flags().StringArrayVar(&q.People, "people", nil, "ask about a person with this `role` instead of an account; repeat it for several")

@@ -31,6 +31,9 @@ func serviceCallersCommand(g *group) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if !all.Complete {
+			g.p.MarkPartial()
+		}
 		return g.p.Print(output, all, func(w io.Writer) error {
 			err := callsTable("CALLER", callerName, all.Callers).Write(w)
 			fmt.Fprintf(w, "\n%s\n", coverageText(all.Coverage))

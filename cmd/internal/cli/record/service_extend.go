@@ -78,7 +78,7 @@ func (g *group) moveExpiry(ctx context.Context, c *cli.Client, name, rule string
 		}
 		previous := ruleExpiry(rules[rule])
 		if previous.IsZero() {
-			return time.Time{}, fmt.Errorf("the rule %s is permanent, so nothing was changed; to make it temporary, give the whole rule with expires= to 'jeton service update --rule'", rule)
+			return time.Time{}, cli.Conflict.Errorf("the rule %s is permanent, so nothing was changed; to make it temporary, give the whole rule with expires= to 'jeton service update --rule'", rule)
 		}
 		resource.Set(rules[rule], "expires", timevalue.InstantText(expires))
 		resource.Set(settings, "allow", rules)
@@ -88,5 +88,5 @@ func (g *group) moveExpiry(ctx context.Context, c *cli.Client, name, rule string
 			return previous, c.Explained(err)
 		}
 	}
-	return time.Time{}, fmt.Errorf("%w: other clients keep changing service %s, so this command changed nothing; run it again", c.Explained(jetonclient.ErrConflict), cli.Visible(name))
+	return time.Time{}, cli.Conflict.Errorf("other clients keep changing service %s, so this command changed nothing; run it again", cli.Visible(name))
 }

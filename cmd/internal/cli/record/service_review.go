@@ -111,7 +111,7 @@ func (r review[Settings, Row]) print(ctx context.Context, g *group, c *cli.Clien
 		err = list.JSON.Value("complete", incomplete == nil)
 	}
 	if err = list.Finish(err); err == nil && incomplete != nil {
-		g.p.Notef("warning: callers of %s may be missing. %s", cli.Visible(someOf(incomplete)), coverageText(example))
+		g.p.Partialf("warning: callers of %s may be missing. %s", cli.Visible(someOf(incomplete)), coverageText(example))
 	}
 	return err
 }

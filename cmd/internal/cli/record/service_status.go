@@ -41,7 +41,7 @@ func (g *group) listServices(ctx context.Context, c *cli.Client, selected cli.Se
 		if report.Judge == nil {
 			facts := g.serviceFacts(ctx, c, s, string(selected) == s.Name)
 			if facts.Guards.MissingNodes != nil {
-				g.p.Notef("warning: the list of guards is incomplete: any guards at %s are missing", someOf(facts.Guards.MissingNodes))
+				g.p.Partialf("warning: the list of guards is incomplete: any guards at %s are missing", someOf(facts.Guards.MissingNodes))
 			}
 			report = c.Assess(facts)
 		}
@@ -72,7 +72,7 @@ func (g *group) serviceFacts(ctx context.Context, c *cli.Client, s shown[service
 	}
 	readActivity(ctx, c, &facts, only)
 	for _, f := range c.Assess(finding.Facts{Unread: facts.Unread}).Findings {
-		g.p.Notef("warning: %s", cli.Visible(f.Sentence()))
+		g.p.Partialf("warning: %s", cli.Visible(f.Sentence()))
 	}
 	return facts
 }

@@ -38,6 +38,9 @@ func serviceSuggestCommand(g *group) *cobra.Command {
 		if err := cmp.Or(json.Unmarshal(record.Body, &body), json.Unmarshal(record.Body, &present)); err != nil {
 			return fmt.Errorf("cannot read what the node says about %s: %w", cli.Visible(name), err)
 		}
+		if !callers.Complete { // a note says so
+			g.p.MarkPartial()
+		}
 		rules, notes := suggest(service.Compile(present), resource.Value[map[string]resource.Body](body, "allow"), callers)
 		if warning := servicelint.OpenWarning(present); warning != "" {
 			notes = append(notes, "Even with this file, "+warning+".")

@@ -105,7 +105,7 @@ three:
 	cmd.RunE = p.WithWaitingClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		h, err := waitHealth(ctx, p, c, waitFor{status.Value, nodes}, timeout)
 		if h.Status == "red" {
-			p.Conclude(cli.No)
+			p.MarkNo()
 		}
 		if h.Status != "" {
 			err = errors.Join(err, printHealth(p, output, h))
@@ -124,7 +124,8 @@ func waitHealth(ctx context.Context, p *cli.Program, c *cli.Client, want waitFor
 		var h jetonclient.Health
 		previous := err
 		if err = p.UseSession(ctx, c); err == nil {
-			h, err = c.API.Health(ctx, jetonclient.HealthOptions{Status: want.status, Nodes: want.nodes, Timeout: min(healthRound, time.Until(deadline))})
+			wait := min(healthRound, time.Until(deadline)/2) // a node that waited until the deadline would seem frozen
+			h, err = c.API.Health(ctx, jetonclient.HealthOptions{Status: want.status, Nodes: want.nodes, Timeout: wait})
 			err = c.Explained(err)
 		}
 		if h.Status != "" {

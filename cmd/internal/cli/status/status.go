@@ -67,9 +67,9 @@ critical, or else 7 if a part could not be read. To wait for a status, use 'jeto
 			return err
 		}
 		if len(s.Findings.Of(finding.Critical)) > 0 {
-			p.Conclude(cli.No)
+			p.MarkNo()
 		} else if s.incomplete {
-			p.Conclude(cli.Uncertain)
+			p.MarkPartial()
 		}
 		return p.Print(output, s, func(w io.Writer) (err error) {
 			if *all {

@@ -192,7 +192,7 @@ func login(ctx context.Context, p *cli.Program, account string, o loginOptions) 
 	err = c.Explained(err)
 	switch {
 	case errors.Is(err, jetonclient.ErrOutcomeUnknown):
-		return none, cli.Uncertain.Errorf("no access token arrived from %s; log in again, with a new JWT if the trust is for single use%s", c.Where(err), c.Where(err).ClusterPortHint(err))
+		return none, fmt.Errorf("no access token arrived from %s; log in again, with a new JWT if the trust is for single use%s", c.Where(err), c.Where(err).ClusterPortHint(err))
 	case errors.Is(err, jetonclient.ErrUnauthenticated) && l.JWT != nil:
 		return none, fmt.Errorf("cannot log in as %s: %w; an administrator can compare the JWT with the account's trusts, with 'jeton trust explain'", account, err)
 	case errors.Is(err, jetonclient.ErrUnauthenticated):

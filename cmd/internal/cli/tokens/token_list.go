@@ -149,7 +149,7 @@ func listTokensOf(ctx context.Context, p *cli.Program, c *cli.Client, output *cl
 	if err = list.explained(ctx, err); err == nil && asked.Failed > 0 {
 		p.Notef("jeton: %d of %d nodes did not answer; their file tokens are missing from this list", asked.Failed, asked.Total)
 		if selected.NamesBuiltIn() {
-			p.Conclude(cli.Uncertain)
+			p.MarkPartial()
 		}
 		if list.JSON != nil {
 			list.JSON.Close()

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"jeton/cmd/internal/cli"
+	"jeton/internal/remedy"
 )
 
 // The cluster does not know the nodes' file tokens, so a file token can have the name of a replicated token. A
@@ -47,8 +48,8 @@ func setOf(names []string) map[string]bool {
 
 // namesakeText says where a file token works, and how to delete it.
 func (t TokenInfo) namesakeText() string {
-	return fmt.Sprintf("a file token named %s works on %s, and 'jeton token revoke' does not end it; delete it on each of those nodes with: jeton service-tokens delete %s %s",
-		t.qualifiedName(), strings.Join(t.Nodes, ", "), t.ServiceAccount, t.Name)
+	return fmt.Sprintf("a file token named %s works on %s, and 'jeton token revoke' does not end it; delete it on each of those nodes with: %s",
+		t.qualifiedName(), strings.Join(t.Nodes, ", "), remedy.DeleteFileToken(t.ServiceAccount, t.Name))
 }
 
 // warnAboutNamesake follows the creation of a token. If a node does not answer, 'jeton status' reports it later.

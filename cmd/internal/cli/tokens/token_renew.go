@@ -68,7 +68,7 @@ With --identity, the command also updates the directory when the cluster's CA or
 		}
 		result, err := renewal.Renew(cli.MayNotChange(cmd.Context()), c.API, *path)
 		if result.Renewed {
-			cli.RecordChange(cmd.Context())
+			c.MarkChanged()
 		}
 		switch {
 		case errors.Is(err, jetonclient.ErrUnauthenticated) && dir.Repair() != "":

@@ -77,7 +77,7 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 		return c.Explained(err)
 	}
 	if f.Revoked && verb == "revoke" {
-		cli.RecordChange(ctx)
+		c.MarkChanged()
 	}
 	if err := p.Print(output, f, cli.Text(findingText(f, verb == "inspect"))); err != nil {
 		return err

@@ -1,0 +1,199 @@
+package tokens_test
+
+import (
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
+)
+
+const detailed = " --detailed-exit-codes"
+
+func TestARevocationDoesNotHideAFileTokenOfTheSameName(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 3)
+		admin, holder := commandtest.OperatorAt(t, c.Leader()), c.Follower()
+		config := " --config " + filepath.Dir(holder.ServiceTokens())
+		admin.Succeeds("service-tokens create elastic/kibana twin" + config)
+		hasFileToken := func() bool { return strings.Contains(admin.Succeeds("token list elastic/kibana").Stdout, holder.Name) }
+		testkit.Eventually(t, "the node has read its file", hasFileToken)
+
+		const create, revoke = "token create elastic/kibana/twin", "token revoke elastic/kibana/twin"
+		warning := "warning: a file token named elastic/kibana/twin works on " + holder.Name
+		admin.Succeeds(create+detailed, warning)
+		admin.Succeeds("token show elastic/kibana/twin", warning)
+		admin.Succeeds(revoke, "was revoked", warning, "jeton service-tokens delete elastic/kibana twin")
+		admin.Succeeds(create)
+		admin.Exits(exit.Uncertain, revoke+detailed, "was revoked", warning)
+		admin.Exits(exit.Uncertain, revoke+detailed, "there is no token", warning)
+		admin.Exits(exit.Failed, revoke+" --ignore-not-found", warning)
+		listed := admin.Input("elastic/kibana/twin\nelastic/kibana/other\n")
+		listed.Exits(exit.Failed, "token revoke --names-file - --ignore-not-found", warning)
+		listed.Succeeds("token revoke --names-file - --dry-run", warning)
+
+		admin.Succeeds("service-tokens delete elastic/kibana twin" + config)
+		testkit.Eventually(t, "the node has read its file again", func() bool { return !hasFileToken() })
+		admin.Succeeds(revoke+" --ignore-not-found"+detailed, "ignored")
+
+		holder.Stop()
+		admin.Exits(exit.Failed, revoke+" --ignore-not-found", "1 of 3 nodes did not answer")
+		admin.Exits(exit.Uncertain, "token list elastic/kibana"+detailed)
+		admin.WithAccounts("shop/web") // only built-in accounts have file tokens
+		admin.Succeeds("token list shop/web" + detailed)
+		admin.Succeeds("token revoke shop/web/absent --ignore-not-found" + detailed)
+	})
+}
+
+func TestASecretThatIsNotFoundIsNeverIgnored(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := commandtest.NewOperator(t).WithAccounts("shop/web")
+		truncated := admin.Input(admin.Tokens["shop/web"][:30])
+		truncated.Exits(exit.Usage, "token revoke --value-file - --ignore-not-found", "truncated")
+		truncated.Exits(exit.NotFound, "token revoke --value-file -"+detailed)
+		admin.Input(admin.Tokens["shop/web"]).Exits(exit.Usage, "token revoke --value-file - --dry-run", "token inspect")
+		admin.Succeeds("token revoke shop/web/t --dry-run", "would be revoked")
+		admin.Succeeds("token show shop/web/t")
+	})
+}
+
+func TestADryRunMarksATokenThatIsNewerThanItsRow(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := commandtest.NewOperator(t).WithAccounts("shop/again", "shop/gone", "shop/old")
+		table, csv := admin.Must("token", "list"), admin.Must("token", "list", "-o", "csv")
+		time.Sleep(time.Second) // the CSV has whole seconds
+		admin.Succeeds("token revoke shop/gone/t")
+		admin.Succeeds("token revoke shop/again/t")
+		admin.Succeeds("token create shop/again/t")
+
+		const preview = "token revoke --names-file - --dry-run"
+		for way, save := range testkit.WaysToSave() {
+			o := admin.Input(save(csv)).Succeeds(preview+detailed, "2 would be revoked, 1 not found", "1 of these tokens are newer")
+			rows := strings.Split(o.Stdout, "\n")
+			if !strings.Contains(rows[1], "NEWER") || !strings.Contains(rows[2], "not found") || strings.Contains(rows[3], "NEWER") || strings.Contains(o.Stderr, "column") {
+				t.Errorf("saved with %s:\n%s", way, o.Text())
+			}
+		}
+		admin.Input(csv).Succeeds(preview+" -o json", `"newer_than_row": true`, `"found": false`)
+		admin.Input(table).Succeeds(preview, "2 rows lack the column creation")
+
+		// The dry runs have revoked nothing, and a list revokes by name.
+		admin.Input(csv).Exits(exit.Uncertain, "token revoke --names-file -"+detailed, "2 revoked, 1 not found")
+		admin.Input(csv).Exits(exit.NotFound, "token revoke --names-file -"+detailed, "0 revoked, 3 not found")
+		admin.Input(csv).Succeeds("token revoke --names-file - --ignore-not-found --yes"+detailed, "0 revoked, 3 not found", "ignored")
+	})
+}
+
+func TestAReviewersColumnCausesAWarning(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := commandtest.NewOperator(t).WithAccounts("shop/web")
+		header, row, _ := strings.Cut(admin.Value("token", "list", "-o", "csv"), "\n")
+		tableHeader, tableRow, _ := strings.Cut(admin.Value("token", "list"), "\n")
+		for list, column := range map[string]string{
+			header + ",Decision\n" + row + ",KEEP":            `the column "decision"`,
+			"decision," + header + "\nKEEP," + row:            `the column "decision"`,
+			header + "\n" + row + ",KEEP":                     "column 19",
+			header + ",\n" + row + ",KEEP":                    "column 19",
+			row + ",KEEP":                                     "column 19",
+			tableHeader + "  DECISION\n" + tableRow + " KEEP": `the column "decision"`,
+			header + ",,\n" + row + ",,":                      "",
+			tableHeader + "\n" + tableRow:                     "",
+		} {
+			o := admin.Input(list).Succeeds("token revoke --names-file - --dry-run", "1 would be revoked")
+			if warned := strings.Contains(o.Stderr, "warning: Jeton did not write "+column); warned != (column != "") {
+				t.Errorf("want a warning about %q for\n%s\nbut got: %s", column, list, o.Stderr)
+			}
+		}
+		admin.Input(header+",decision\n"+row+",KEEP").Succeeds("token revoke --names-file -", "to keep a token, remove its row", "1 revoked")
+	})
+}
+
+func TestAListWithTheCallersOwnTokenIsRevokedWhole(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := commandtest.NewOperator(t)
+		admin.Succeeds("role create shop-admin --manage shop/*")
+		story.AccountWithTokens(t, admin.Node, "shop/cleanup", 1000)
+		story.AccountWithTokens(t, admin.Node, "shop/web", 1000)
+		admin.Succeeds("account update shop/cleanup --role shop-admin")
+		own := admin.With("JETON_PASSWORD=", "JETON_TOKEN="+admin.Value("token", "create", "shop/cleanup/first"))
+		own.Input(own.Must("token", "list", "shop")).Succeeds("token revoke --names-file -"+detailed, "2001 revoked, 0 not found")
+		own.Exits(exit.Denied, "whoami"+detailed)
+	})
+}
+
+// A pipe gives such a list to token revoke, where half of a name could be the name of a different token.
+func TestAListThatEndsEarlyHasOnlyWholeRows(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := commandtest.NewOperator(t)
+		story.AccountWithTokens(t, admin.Node, "shop/web", 300)
+		half := func(_ *http.Response, body string) string { return body[:len(body)/2] }
+		o := admin.Through(admin.Node.URL(), testkit.Transport(t), half).Exits(exit.Failed, "token list -o csv")
+		if whole := admin.Must("token", "list", "-o", "csv"); !strings.HasPrefix(whole, o.Stdout) || !strings.HasSuffix(o.Stdout, "\n") {
+			t.Errorf("the list ends with %q", o.Stdout[max(0, len(o.Stdout)-100):])
+		}
+	})
+}
+
+func TestJSONInATokenFileCausesAWarning(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := commandtest.NewOperator(t).WithAccounts("shop/web")
+		file := filepath.Join(t.TempDir(), "guard.token")
+		admin.Succeeds("token rotate shop/web/t -o json --output-file "+file, "warning: with -o json, "+file+" gets JSON")
+		testkit.WantIn(t, testkit.ReadFile(t, file), `"rotated": true`)
+	})
+}
+
+func TestTheDeletionOfAnAccountCanBePreviewedAndFinished(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := commandtest.NewOperator(t).WithAccounts("shop/web")
+		const preview = "account delete shop/web --dry-run"
+		admin.Prints(admin.Do(preview+" --force"), exit.OK, "account shop/web token shop/web/t", "nothing was changed")
+		admin.Exits(exit.Conflict, preview+detailed, "needs --force")
+		admin.Exits(exit.Conflict, "account delete shop/web"+detailed, "has the tokens t")
+		admin.Exits(exit.Failed, "account delete elastic/kibana --force --dry-run", "built-in")
+
+		// This is the first step of the command, after which it may be interrupted.
+		story.WantStatus(t, http.StatusOK, admin.Node.Do(http.MethodDelete, "/_security/service/shop/web?force=true", ""), "the deletion")
+		const finish = "jeton account delete shop/web --force"
+		admin.Exits(exit.Conflict, "account create shop/web"+detailed, finish)
+		admin.Exits(exit.NotFound, "account update shop/web --description new"+detailed, finish)
+		admin.Succeeds("account delete shop/web --ignore-not-found", finish)
+		admin.Succeeds(preview+" --force -o json", `"shop/web/t"`)
+		admin.FollowAdvice(admin.Exits(exit.NotFound, "account show shop/web"+detailed, finish).Stderr)
+		admin.Exits(exit.NotFound, preview+" --force"+detailed, "create it with")
+	})
+}
+
+func TestAnotherTeamsAccountIsNotSaidToBeMissing(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := commandtest.NewOperator(t).WithAccounts("billing/api")
+		admin.Succeeds("role create shop-admin --manage shop/*")
+		admin.Succeeds("user create ann --role shop-admin --new-password-file -")
+		ann := admin.As("ann", "a-new-password")
+		for _, line := range []string{"account show", "account disable", "account update --description new", "trust list"} {
+			for _, account := range []string{"billing/api", "billing/absent"} { // ann must not learn which exists
+				if o := ann.Exits(exit.Denied, line+" "+account+detailed, "may not"); strings.Contains(o.Stderr, "create") {
+					t.Errorf("jeton %s: %s", line, o.Stderr)
+				}
+			}
+		}
+		ann.Exits(exit.Denied, "account delete billing/api --force --ignore-not-found"+detailed)
+		ann.Exits(exit.Denied, "token revoke billing/api/t --ignore-not-found"+detailed)
+		ann.Exits(exit.NotFound, "account show shop/absent"+detailed, "create it with")
+	})
+}
