@@ -45,6 +45,9 @@ func (c *console) revokeLeak(r *request) (done, error) {
 		return done{}, err
 	}
 	f, err := c.Security.RevokeValue(r.Context(), r.who, value)
+	if f.Revoked && !f.Previous && f.Kind == token.KindService {
+		r.pending += c.fileTokenWarning(r, []string{f.Owner + "/" + f.Name})
+	}
 	return c.showFinding(r, f, value), err
 }
 

@@ -129,7 +129,7 @@ func (n *Node) startAudit(ctx context.Context, id string) (err error) {
 		if err := n.crashes.settle(n.oldestOpenRequest()); err != nil {
 			n.log.Warn("cannot record that this node runs; after a crash, audit searches may not report the lost events; check the disk of path.data", "error", err)
 		}
-		go n.keepAuditSynced() // not in n.background, because a stop must not wait for a disk that hangs
+		go n.keepAuditSynced() // not in n.background, because a stop must not wait for the log's disk if that hangs
 	}
 	if err == nil || !s.pausing() {
 		return err

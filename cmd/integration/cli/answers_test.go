@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
@@ -28,6 +29,7 @@ func TestOnlyARefusalIsTheAnswerNo(t *testing.T) {
 		wantOutcome(admin.Terminal, "service explain shop/ordres --account shop/cart", exit.NotFound)
 		wantOutcome(admin.Terminal, "service explain shop/orders --account shop/catr", exit.NotFound)
 		wantOutcome(admin.Input(foreignJWT), "trust explain", exit.No)
+		admin.Has(admin.Do("service explain shop/orders --account", ""), exit.Failed, "--account is empty")
 		admin.Exits(exit.No, detailed+" service explain shop/orders")
 	})
 }
@@ -52,6 +54,21 @@ func TestStatusAndHealthAnswerNoWithoutAMajority(t *testing.T) {
 	})
 }
 
+func TestWhatLacksTheReportOfANodeIsIncomplete(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}})
+		admin := commandtest.OperatorAt(t, c.Leader()).WithAccounts("shop/web")
+		admin.Must("service", "create", "shop/orders", "--rule", "web: accounts=shop/web")
+		c.Follower().Stop()
+		for _, line := range []string{"audit", "fleet list", "account show shop/web", "service list", "service show shop/orders", "service callers shop/orders",
+			"service rules shop", "service suggest shop/orders", "token inspect shop/web --all-nodes", "token list --imported"} {
+			admin.Succeeds(line)
+			admin.Exits(exit.Uncertain, line+detailed)
+		}
+	})
+}
+
 func TestAFailureAfterAChangeIsAPartialOutcome(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -70,6 +87,16 @@ func TestAFailureAfterAChangeIsAPartialOutcome(t *testing.T) {
 		refusing(http.MethodPut, http.StatusBadGateway).Input("accounts: {shop/a: {}}").Exits(exit.Uncertain, "apply -f -"+detailed, "1 unknown")
 		refusing(http.MethodPut, http.StatusForbidden).Input("accounts: {shop/b: {}}").Exits(exit.Denied, "apply -f -"+detailed, "1 failed")
 		refusing(http.MethodDelete, http.StatusBadGateway).Exits(exit.Uncertain, "role delete absent --ignore-not-found"+detailed)
+
+		refusing(http.MethodPost, http.StatusBadGateway).Input("shop/a/t").Exits(exit.Unavailable, "token revoke --names-file -"+detailed, "nothing was revoked")
+
+		// Package client retries these changes like reads.
+		lost := refusing(http.MethodPost, http.StatusBadGateway)
+		lost.Exits(exit.Uncertain, "node confirm-time "+time.Now().Format(time.DateOnly)+detailed)
+		admin.Succeeds("account create shop/host")
+		machine := lost.Input(admin.Must("token", "create", "shop/host/a", "--enroll", "--expires", "1h"))
+		proxyURL := strings.TrimPrefix(lost.Env[len(lost.Env)-1], "JETON_URL=") // the command reads no variable
+		machine.Exits(exit.Uncertain, "enroll "+filepath.Join(t.TempDir(), "identity")+" --url "+proxyURL+detailed)
 
 		admin.Succeeds("role create shop-admin --manage shop/*")
 		admin.Succeeds("user create ann --role shop-admin --new-password-file -")
@@ -93,7 +120,9 @@ func TestTheDeletionOfAUserSaysWhatItCannotSee(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		admin := commandtest.NewOperator(t)
 		const line = "user delete kim --ignore-not-found" + detailed
-		admin.Succeeds(line, "leaves file users")
+		admin.Succeeds("user create kim --new-password-file -")
+		admin.Succeeds(line, "kim was deleted", "leaves file users")
+		admin.Succeeds(line, "ignored", "leaves file users")
 		withoutPeople := admin.Through(admin.Node.URL(), testkit.Transport(t), func(r *http.Response, body string) string {
 			if strings.HasPrefix(r.Request.URL.Path, "/_jeton/pe") {
 				r.StatusCode = http.StatusForbidden

@@ -40,6 +40,7 @@ func sampleLines(t *testing.T, backup string) map[string]string {
 		"apply":               "-f " + file("accounts: {absent/web: {}}"),
 		"backup restore":      backup,
 		"backup save":         filepath.Join(t.TempDir(), "saved"),
+		"export":              "absent",
 		"gateway":             "nginx --services absent/orders",
 		"issuer create":       "absent --issuer-url https://127.0.0.1:1 --audience jeton --allow-private-addresses",
 		"issuer update":       "absent --audience new",

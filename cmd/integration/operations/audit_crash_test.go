@@ -36,6 +36,7 @@ func crash(t *testing.T, n *nodetest.Node) {
 
 func TestOnlyAuditSearchesAroundACrashAreIncomplete(t *testing.T) {
 	t.Parallel()
+	testkit.OnlyVirtual(t, "its waits would really take over an hour")
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.StartWith(t, 1, nodetest.Options{Settings: smallAudit})
 		n := c.Nodes[0]

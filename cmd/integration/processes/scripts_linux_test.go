@@ -88,6 +88,14 @@ func (s *scriptSite) runAndKillLeader(request string) programtest.Outcome {
 	return o
 }
 
+// restartLeader starts the node that runAndKillLeader has killed.
+func (s *scriptSite) restartLeader() {
+	s.Helper()
+	killed := s.nodes[slices.IndexFunc(s.nodes, (*programtest.Process).HasEnded)]
+	killed.Start()
+	programtest.WaitGreen(s.T, killed.Ready(), len(s.nodes))
+}
+
 // failsWithoutCredentialOrCluster ends with a dead cluster.
 func (s *scriptSite) failsWithoutCredentialOrCluster() {
 	s.Helper()
@@ -114,8 +122,10 @@ func TestTheNightlyCleanupPassesOnlyWhenItsTokensAreRevoked(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	s := newScriptSite(t, "A nightly cleanup")
-	s.Succeeds("role create job --manage shop/*")
 	s.Succeeds("account create shop/web")
+	s.Succeeds("role create job --manage billing/*")
+	s.Has(s.run(), exit.Failed, "nothing that you may see matches")
+	s.Succeeds("role create job --manage shop/* --replace")
 	keys := "account,name,value\n"
 	for i := range 2500 { // three batches
 		keys += fmt.Sprintf("shop/web,t%04d,%x\n", i, sha256.Sum256([]byte{byte(i), byte(i >> 8)}))
@@ -125,6 +135,8 @@ func TestTheNightlyCleanupPassesOnlyWhenItsTokensAreRevoked(t *testing.T) {
 	s.Succeeds("token create shop/web/new")
 
 	s.Has(s.runAndKillLeader(`_bulk_revoke .*t1000`), exit.OK, "the revocation is not confirmed (exit code 7)", "500 revoked, 2000 not found")
+	s.Has(s.run(), exit.Uncertain, "uses there in the last minute are missing")
+	s.restartLeader()
 	s.Has(s.run(), exit.OK, "0 revoked, 0 not found")
 	if left := strings.Split(s.Value("token", "list"), "\n"); len(left) != 2 || !strings.HasPrefix(left[1], "shop/web/new ") {
 		t.Errorf("%d tokens are left, want only the new token", len(left)-1)

@@ -31,13 +31,14 @@ func TestARevocationDoesNotHideAFileTokenOfTheSameName(t *testing.T) {
 		admin.Succeeds(create+detailed, warning)
 		admin.Succeeds("token show elastic/kibana/twin", warning)
 		admin.Succeeds(revoke, "was revoked", warning, "jeton service-tokens delete elastic/kibana twin")
+		admin.Input(admin.Value(strings.Fields(create)...)).Exits(exit.Uncertain, "token revoke --value-file -"+detailed, "revoked on all nodes", warning)
 		admin.Succeeds(create)
 		admin.Exits(exit.Uncertain, revoke+detailed, "was revoked", warning)
 		admin.Exits(exit.Uncertain, revoke+detailed, "there is no token", warning)
 		admin.Exits(exit.Failed, revoke+" --ignore-not-found", warning)
 		listed := admin.Input("elastic/kibana/twin\nelastic/kibana/other\n")
 		listed.Exits(exit.Failed, "token revoke --names-file - --ignore-not-found", warning)
-		listed.Succeeds("token revoke --names-file - --dry-run", warning)
+		listed.Exits(exit.Failed, "token revoke --names-file - --ignore-not-found --dry-run", warning)
 
 		admin.Succeeds("service-tokens delete elastic/kibana twin" + config)
 		testkit.Eventually(t, "the node has read its file again", func() bool { return !hasFileToken() })
@@ -48,6 +49,7 @@ func TestARevocationDoesNotHideAFileTokenOfTheSameName(t *testing.T) {
 		admin.Exits(exit.Uncertain, "token list elastic/kibana"+detailed)
 		admin.WithAccounts("shop/web") // only built-in accounts have file tokens
 		admin.Succeeds("token list shop/web" + detailed)
+		admin.Exits(exit.Uncertain, "token list shop/web --unused 90d"+detailed, "uses there in the last minute are missing")
 		admin.Succeeds("token revoke shop/web/absent --ignore-not-found" + detailed)
 	})
 }
@@ -75,16 +77,17 @@ func TestADryRunMarksATokenThatIsNewerThanItsRow(t *testing.T) {
 		admin.Succeeds("token revoke shop/again/t")
 		admin.Succeeds("token create shop/again/t")
 
-		const preview = "token revoke --names-file - --dry-run"
+		admin.Input(csv).Exits(exit.NotFound, "token revoke --names-file - --dry-run"+detailed)
+		const preview = "token revoke --names-file - --ignore-not-found --dry-run"
 		for way, save := range testkit.WaysToSave() {
-			o := admin.Input(save(csv)).Succeeds(preview+detailed, "2 would be revoked, 1 not found", "1 of these tokens are newer")
+			o := admin.Input(save(csv)).Succeeds(preview+detailed, "2 would be revoked, 1 not found", "newer than their rows: 1")
 			rows := strings.Split(o.Stdout, "\n")
 			if !strings.Contains(rows[1], "NEWER") || !strings.Contains(rows[2], "not found") || strings.Contains(rows[3], "NEWER") || strings.Contains(o.Stderr, "column") {
 				t.Errorf("saved with %s:\n%s", way, o.Text())
 			}
 		}
 		admin.Input(csv).Succeeds(preview+" -o json", `"newer_than_row": true`, `"found": false`)
-		admin.Input(table).Succeeds(preview, "2 rows lack the column creation")
+		admin.Input(table).Succeeds(preview, "rows without it: 2")
 
 		// The dry runs have revoked nothing, and a list revokes by name.
 		admin.Input(csv).Exits(exit.Uncertain, "token revoke --names-file -"+detailed, "2 revoked, 1 not found")
@@ -106,6 +109,9 @@ func TestAReviewersColumnCausesAWarning(t *testing.T) {
 			header + ",\n" + row + ",KEEP":                    "column 19",
 			row + ",KEEP":                                     "column 19",
 			tableHeader + "  DECISION\n" + tableRow + " KEEP": `the column "decision"`,
+			tableHeader + "\n" + tableRow + "  KEEP":          "column 7",
+			"shop/web,t,index,KEEP":                           "column 4",
+			row:                                               "",
 			header + ",,\n" + row + ",,":                      "",
 			tableHeader + "\n" + tableRow:                     "",
 		} {
@@ -194,6 +200,7 @@ func TestAnotherTeamsAccountIsNotSaidToBeMissing(t *testing.T) {
 		}
 		ann.Exits(exit.Denied, "account delete billing/api --force --ignore-not-found"+detailed)
 		ann.Exits(exit.Denied, "token revoke billing/api/t --ignore-not-found"+detailed)
+		ann.Input("billing/api/t").Exits(exit.Denied, "token revoke --names-file - --ignore-not-found"+detailed, "row 1")
 		ann.Exits(exit.NotFound, "account show shop/absent"+detailed, "create it with")
 	})
 }

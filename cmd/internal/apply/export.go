@@ -60,7 +60,7 @@ func Export(actual client.Configuration, namespaces []string, where string) ([]b
 			if near := levenshtein.Nearest(namespace, slices.Sorted(maps.Keys(found)), 2); near != "" {
 				advice = "did you mean " + quote(near) + "?"
 			}
-			return nil, fmt.Errorf("the namespace %s has no accounts %s; %s", quote(namespace), where, advice)
+			return nil, &wordedError{fmt.Sprintf("the namespace %s has no accounts %s; %s", quote(namespace), where, advice), client.ErrNotFound}
 		}
 	}
 	for _, section := range sections() {

@@ -227,15 +227,15 @@ func (p *Plan) failure(cause, ofStep error) error {
 	if cause != nil {
 		text += "\n" + cause.Error()
 	}
-	return &stoppedError{text + "\nThe command is safe to repeat: it makes a new plan for what is left. Add --dry-run to see that plan first.", cmp.Or(ofStep, cause)}
+	return &wordedError{text + "\nThe command is safe to repeat: it makes a new plan for what is left. Add --dry-run to see that plan first.", cmp.Or(ofStep, cause)}
 }
 
-// stoppedError lists the outcomes of a run's steps. It wraps the error that has stopped the run, for the exit code.
-type stoppedError struct {
+// wordedError has its own text, and wraps its cause only for the exit code.
+type wordedError struct {
 	text  string
 	cause error
 }
 
-func (e *stoppedError) Error() string { return e.text }
+func (e *wordedError) Error() string { return e.text }
 
-func (e *stoppedError) Unwrap() error { return e.cause }
+func (e *wordedError) Unwrap() error { return e.cause }

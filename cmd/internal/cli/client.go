@@ -98,8 +98,8 @@ func (c *Client) RoundTrip(req *http.Request) (response *http.Response, err erro
 	} else {
 		response, err = c.HTTP.Do(req)
 	}
-	if err == nil && response.StatusCode/100 == 2 && isChange(req) {
-		c.MarkChanged()
+	if err == nil {
+		c.recordProgress(req, response)
 	}
 	if err == nil && c.warnings != nil {
 		c.warnings.print("warning", response.Header.Get("X-Jeton-Warning"))

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// goneError is a deletion's own answer that there is nothing to delete.
+// goneError says that a deletion has found nothing to delete.
 type goneError struct {
 	error
 	name string
@@ -17,7 +17,8 @@ func (e *goneError) Is(target error) bool { return target == NotFound }
 func (e *goneError) Unwrap() error { return e.error }
 
 // AlreadyGone marks err as one that --ignore-not-found may ignore. Use it only for the response to the deletion
-// itself, which waits for all nodes. After a lookup, a node may still accept the credential.
+// itself, which waits for all nodes. After a lookup, a node may still accept the credential. A dry run promises
+// nothing about that, and uses AlreadyGone to exit as the deletion would.
 func AlreadyGone(name string, err error) error { return &goneError{err, name} }
 
 // Deletion gives a command the flags that let a script run it again. The command must have -o.

@@ -13,6 +13,7 @@ type fallback struct{ variable, otherwise string }
 // fallbacks has the flags for which an empty value counts as no flag. That is usually a script's unset variable.
 // The flags of credentials have their own messages.
 var fallbacks = map[string]fallback{
+	"account":           {"", "no account"},
 	"cacert":            {"JETON_CACERT", "the default CA"},
 	"config":            {"JETON_PATH_CONF", "the default directory"},
 	"data":              {"", "a temporary directory"},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptrace"
 	"slices"
 	"sync/atomic"
 
@@ -77,6 +78,7 @@ func codeOf(err error) int {
 // same time.
 type progress struct {
 	changed atomic.Bool // the cluster has or may have changed, so a failure is a partial outcome
+	sent    atomic.Bool // a request with the context of MayChange was sent
 	partial atomic.Bool // a warning has said that the answer or the change is incomplete
 	no      atomic.Bool
 }
@@ -118,10 +120,14 @@ func (p *Program) exitCode(err error) int {
 		return int(No)
 	case p.progress.partial.Load(), p.pending.list() != nil, err != nil && p.progress.changed.Load():
 		return int(Uncertain)
-	case err != nil:
-		return codeOf(err)
+	case err == nil:
+		return exitOK
 	}
-	return exitOK
+	code := codeOf(err)
+	if refused := code != exitFailed && code != int(Unavailable); p.progress.sent.Load() && !refused {
+		return int(Uncertain)
+	}
+	return code
 }
 
 // MarkChanged records that the command has changed the cluster, or may have. A client does that itself, except for
@@ -139,9 +145,26 @@ func MayNotChange(ctx context.Context) context.Context {
 	return context.WithValue(ctx, mayNotChangeKey{}, true)
 }
 
-// isChange reports whether the success of a request changes the cluster. Package client gives an Idempotency-Key to
-// a POST that only reads.
-func isChange(req *http.Request) bool {
-	_, reads := req.Header["Idempotency-Key"]
-	return req.Method != http.MethodGet && req.Method != http.MethodHead && !reads && req.Context().Value(mayNotChangeKey{}) == nil
+// MayChange returns a context for a change that is safe to retry. Package client treats such a request like a read,
+// so its error does not say whether the request was sent.
+func (p *Program) MayChange(ctx context.Context) context.Context {
+	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() {
+		if p.progress != nil {
+			p.progress.sent.Store(true)
+		}
+	}})
+}
+
+// recordProgress notes what a response means for the command's outcome.
+func (c *Client) recordProgress(req *http.Request, response *http.Response) {
+	_, repeatable := req.Header["Idempotency-Key"] // such a request only reads, unless it has the context of MayChange
+	switch {
+	case c.progress == nil || response.StatusCode/100 != 2:
+	case req.Method == http.MethodGet || req.Method == http.MethodHead:
+		if response.Header.Get("X-Jeton-Warning") != "" { // such as the warning that a node has not reported its uses
+			c.progress.partial.Store(true)
+		}
+	case !repeatable && req.Context().Value(mayNotChangeKey{}) == nil:
+		c.MarkChanged()
+	}
 }

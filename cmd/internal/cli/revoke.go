@@ -20,7 +20,7 @@ func (p *Program) RevokeTokens(ctx context.Context, c *Client, names []string) (
 	for batch := range slices.Chunk(names, jetonclient.MaxRevokedTokens) {
 		more, err := c.RevokeBatch(ctx, batch)
 		if found = append(found, more...); err != nil {
-			return found, err
+			return found, c.Explained(err)
 		}
 		if showsProgress {
 			fmt.Fprintf(p.Stderr, "\rrevoking tokens: %d of %d", len(found), len(names))
@@ -29,18 +29,19 @@ func (p *Program) RevokeTokens(ctx context.Context, c *Client, names []string) (
 	return found, nil
 }
 
-// RevokeBatch is one step of RevokeTokens. A node of an earlier release gets a request for each token.
+// RevokeBatch is one step of RevokeTokens. A node of an earlier release gets a request for each token. Pass
+// the error to Explained.
 func (c *Client) RevokeBatch(ctx context.Context, names []string) (found []bool, err error) {
 	if found, err = c.API.RevokeTokens(MayNotChange(ctx), names); !HasCode(err, errcode.UnknownRoute) {
 		if slices.Contains(found, true) {
 			c.MarkChanged()
 		}
-		return found, c.Explained(err)
+		return found, err
 	}
 	for _, name := range names {
 		err := c.API.RevokeToken(ctx, path.Dir(name), path.Base(name))
 		if err != nil && !IsNotFound(err) {
-			return found, c.Explained(err)
+			return found, err
 		}
 		found = append(found, err == nil)
 	}

@@ -25,20 +25,15 @@ func TestTypedDurationsBecomeThoseOfTheAPI(t *testing.T) {
 	}
 }
 
-func TestEveryPrintedTimeCanBeTyped(t *testing.T) {
+func TestADateIsReadWithOrWithoutItsTimeAndZone(t *testing.T) {
 	for want, texts := range map[string][]string{
 		"2027-05-31T22:00:00Z": {"2027-06-01"},
 		"2027-06-01T12:00:00Z": {
 			"2027-06-01 14:00", "2027-06-01T14:00", "2027-06-01 14:00:00", "2027-06-01T12:00:00Z", "2027-06-01t12:00z",
 			"2027-06-01 12:00 UTC", "2027-06-01 12:00:00 UTC", "2027-06-01 14:00 CEST", "2027-06-01 15:00 +03", "2027-06-01 17:30 +0530",
 			"2027-06-01 14:00:00 +0200", "2027-06-01T14:00:00+0200", "2027-06-01 07:00 -05:00", "2027-06-01T07:00-05:00", "2027-06-01 07:00:00-05:00",
-			"2027-06-01 14:00-15:00", "14:00 on 2027-06-01",
 		},
-		"2027-06-01T21:00:00Z": {"2027-06-01 23:00-00:00"},
-		"2027-05-01T10:00:00Z": {"now", "12:00", "12:00:00", "10:00 UTC"},
-		"2027-05-01T07:00:00Z": {"3 h ago", "180 min ago", "3 hours ago"},
-		"2027-05-06T10:00:00Z": {"in 5 days"},
-		"2029-04-30T10:00:00Z": {"in 2 years"},
+		"2027-05-01T10:00:00Z": {"now"},
 	} {
 		for _, text := range texts {
 			if got, err := Read(text, noon); err != nil || InstantText(got.Time) != want {
@@ -50,12 +45,12 @@ func TestEveryPrintedTimeCanBeTyped(t *testing.T) {
 
 func TestNonsenseIsRefusedWithItsReason(t *testing.T) {
 	for want, texts := range map[error][]string{
-		errNoTime:      {"", "10", "w", "1h30", "1h 30m", "-2w", "1y", "6mo", "1e3s", "1,5h", "P1D", "never", "5 days", "in 5 days ago", "06/01/2027", "2027-06-01-05:00", "1798761600"},
-		errTooLong:     {"15251w", "15000w15000w", "99999999999999999999s", "in 293 years", "99999999999999999999 h ago"},
+		errNoTime:      {"", "10", "w", "1h30", "1h 30m", "-2w", "1y", "6mo", "1e3s", "1,5h", "P1D", "never", "5 days", "14:00", "06/01/2027", "2027-06-01-05:00", "1798761600"},
+		errTooLong:     {"15251w", "15000w15000w", "99999999999999999999s"},
 		errCapitalM:    {"1h30M", "1.5M", "6M2w"},
-		errNoSuchDate:  {"2027-02-30", "2027-13-01 12:00 UTC", "2027-06-01 25:00", "2027-06-01 14:00 +9900", "24:00"},
+		errNoSuchDate:  {"2027-02-30", "2027-13-01 12:00 UTC", "2027-06-01 25:00", "2027-06-01 14:00 +9900"},
 		errUnknownZone: {"2027-06-01 14:00 PST", "2027-06-01 14:00 GMT+2"},
-		errNoHour:      {"2027-06-01 14:00-05:00"},
+		errNoHour:      {"2027-06-01 14:00-05:00", "2027-06-01 14:00-15:00"},
 	} {
 		for _, text := range texts {
 			if got, err := Read(text, noon); !errors.Is(err, want) {

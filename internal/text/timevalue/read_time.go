@@ -3,7 +3,6 @@ package timevalue
 import (
 	"errors"
 	"regexp"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -26,51 +25,19 @@ var layouts = func() []string {
 	return all
 }()
 
-// These match the other forms that commands and the console print.
-var (
-	clockOnly = regexp.MustCompile(`^\d\d:\d\d(:\d\d)?( \S+)?$`)                   // 14:00 UTC
-	clockOn   = regexp.MustCompile(`^(\S+) on (\S+)$`)                             // 14:00 on 2027-06-01
-	hourRange = regexp.MustCompile(`^(\S+ +\d\d?:\d\d)-(\d\d:\d\d)$`)              // 2027-06-01 14:00-15:00
-	distance  = regexp.MustCompile(`^(in )?(\d+) (min|h|hour|day|year)s?( ago)?$`) // in 5 days, 3 h ago
-)
-
-var distanceUnits = map[string]time.Duration{"min": time.Minute, "h": time.Hour, "hour": time.Hour, "day": day, "year": 365 * day}
+// hourRange matches a last use as commands print it, such as 2027-06-01 14:00-15:00. Its end looks like an offset.
+var hourRange = regexp.MustCompile(`^\S+ +\d\d?:\d\d-\d\d:\d\d$`)
 
 // ReadTime reads a point in time that a user has typed, or has copied from Jeton's output. A time without a zone is in
-// the zone of now. A date alone means the start of that day, and a time of day alone means today.
+// the zone of now. A date alone means the start of that day.
 func ReadTime(text string, now time.Time) (time.Time, error) {
-	if text == "now" {
-		return now.Truncate(time.Second), nil
-	}
-	if words := distance.FindStringSubmatch(text); words != nil {
-		return readDistance(words, now.Truncate(time.Second))
-	}
-	if hour := hourRange.FindStringSubmatch(text); hour != nil { // its end looks like an offset
-		start, err := readDate(hour[1], now.Location())
-		if err == nil && start.Add(time.Hour).Format("15:04") != hour[2] {
-			return time.Time{}, errNoHour
-		}
-		return start, err
-	}
-	if clockOnly.MatchString(text) {
-		text = now.Format(time.DateOnly) + " " + text
-	}
-	return readDate(clockOn.ReplaceAllString(text, "$2 $1"), now.Location())
-}
-
-// readDistance reads the submatches of distance.
-func readDistance(words []string, now time.Time) (time.Time, error) {
-	ahead, unit, ago := words[1] != "", distanceUnits[words[3]], words[4] != ""
-	n, err := strconv.ParseInt(words[2], 10, 64)
 	switch {
-	case ahead == ago:
-		return time.Time{}, errNoTime
-	case err != nil || n > int64(longest/unit):
-		return time.Time{}, errTooLong
-	case ago:
-		n = -n
+	case text == "now":
+		return now.Truncate(time.Second), nil
+	case hourRange.MatchString(text):
+		return time.Time{}, errNoHour
 	}
-	return now.Add(time.Duration(n) * unit), nil
+	return readDate(text, now.Location())
 }
 
 func readDate(text string, zone *time.Location) (time.Time, error) {

@@ -11,8 +11,6 @@ import (
 	"time"
 )
 
-const longest = time.Duration(1<<63 - 1)
-
 // timeUnits are Elasticsearch's units. A unit comes before the ones that it ends with.
 var timeUnits = []struct {
 	suffix string
@@ -63,6 +61,7 @@ func Parse(name, text string) (time.Duration, error) {
 		if err != nil {
 			break
 		}
+		const longest = time.Duration(1<<63 - 1)
 		if n > uint64(longest/unit.length) {
 			return longest, nil
 		}

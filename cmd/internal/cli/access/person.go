@@ -18,7 +18,7 @@ import (
 
 const nameHelp = "NAME is a local user or an SSO user. If it is ambiguous, see 'jeton user --help'."
 
-const leavesFileUsers = "This command leaves file users; delete those on each node with 'jeton users userdel'."
+const fileUsers = "file users; delete those on each node with 'jeton users userdel'"
 
 // localFlag adds --local to a command that takes the NAME of nameHelp.
 func localFlag(cmd *cobra.Command) *bool {
@@ -165,7 +165,7 @@ var (
 	}
 	deleteUser = userChange{
 		verb: "delete", short: "Delete a user or a person",
-		long: "A person is signed out everywhere, but can sign in again. To keep them out, disable them too.\n" + leavesFileUsers,
+		long: "A person is signed out everywhere, but can sign in again. To keep them out, disable them too.\nThe command leaves " + fileUsers + ".",
 		user: (*jetonclient.Client).DeleteUser, person: (*jetonclient.Client).DeletePerson,
 	}
 )

@@ -57,7 +57,7 @@ func (a configAPI) Do(ctx context.Context, s apply.Step) error {
 // Revoke implements apply.Cluster.
 func (a configAPI) Revoke(ctx context.Context, names []string) (finished int, err error) {
 	found, err := a.client.RevokeBatch(ctx, names)
-	return len(found), markOutcome(err)
+	return len(found), markOutcome(a.client.Explained(err))
 }
 
 func (a configAPI) confirm(ctx context.Context, r jetonclient.Revocations) error {

@@ -31,7 +31,7 @@ The command exits with 1 unless all members accept the time.`,
 		if args[0] != now.Format(time.DateOnly) && args[0] != now.UTC().Format(time.DateOnly) {
 			return fmt.Errorf("%q is not the date on this machine, so nothing was confirmed; type today's date as YYYY-MM-DD, or correct the clocks", args[0])
 		}
-		result, err := c.API.ConfirmTime(ctx, now)
+		result, err := c.API.ConfirmTime(p.MayChange(ctx), now)
 		if err != nil {
 			return c.Explained(err)
 		}

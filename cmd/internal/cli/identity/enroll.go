@@ -117,7 +117,7 @@ func enroll(ctx context.Context, p *cli.Program, o options) (result, error) {
 	if dir.finished { // by a concurrent run
 		return r, nil
 	}
-	status, err := send(ctx, c, e, dir.value.Secret)
+	status, err := send(p.MayChange(ctx), c, e, dir.value.Secret)
 	if err != nil {
 		dir.dropIfRefused(err)
 		return r, explained(c, err)

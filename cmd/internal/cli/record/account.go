@@ -131,6 +131,9 @@ func accountShowCommand(g *group) *cobra.Command {
 		if err != nil {
 			g.p.Partialf("warning: the services of this account are not shown: %v", err)
 		}
+		if calls != nil && (!calls.Complete || calls.Truncated != nil) { // the output says so
+			g.p.MarkPartial()
+		}
 		a := accountWithTrusts{infoOf(s), trusts, calls, fieldDetails(g.kind, s.JSON, "enabled", "roles", "description")}
 		return g.p.Print(output, a, func(w io.Writer) error { return cmp.Or(a.write(w), calls.write(w)) })
 	})

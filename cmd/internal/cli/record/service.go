@@ -119,7 +119,7 @@ To change only when a rule expires, use 'jeton service extend'.
 	return cmd
 }
 
-var errNoRule = errors.New("the service has no rule")
+var errNoRule = cli.NotFound.Errorf("the service has no rule")
 
 func changeRules(settings resource.Body, added rulesFlag, removed []string) error {
 	had := resource.Value[map[string]resource.Body](settings, "allow")
@@ -161,6 +161,9 @@ func serviceShowCommand(g *group) *cobra.Command {
 		}
 		g.warn(servicelint.Warnings(s.value))
 		facts := g.serviceFacts(ctx, c, s, true)
+		if facts.Guards.MissingNodes != nil { // a finding says so
+			g.p.MarkPartial()
+		}
 		facts.KeepGuardsOf(name)
 		report := c.Assess(facts)
 		status := serviceStatus{report.Services[name], report.Findings.About(name), facts.Guards.Guards}

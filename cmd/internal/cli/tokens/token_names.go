@@ -42,10 +42,10 @@ func orByNames(p *cli.Program, f *cli.ClientFlags, cmd *cobra.Command) *cobra.Co
 			return fmt.Errorf("nothing was revoked: %w", err)
 		}
 		if list.foreign != nil {
-			p.Notef("warning: Jeton did not write %s, and ignores it: every row is revoked, whatever it says there; to keep a token, remove its row", list.foreignColumns())
+			p.Notef("warning: Jeton did not write %s; every row is revoked whatever its notes say, so to keep a token, remove its row", list.foreignColumns())
 		}
 		if dryRun, _ := cmd.Flags().GetBool("dry-run"); dryRun { // the command has the flag
-			return list.preview(ctx, p, c, cli.OutputOf(cmd))
+			return list.preview(ctx, p, c, cli.OutputOf(cmd), cli.IgnoresNotFound(cmd))
 		}
 		if err := list.checkPermitted(ctx, c); err != nil {
 			return fmt.Errorf("nothing was revoked: %w", err)
@@ -74,11 +74,14 @@ func (l nameList) checkPermitted(ctx context.Context, c *cli.Client) error {
 		_, err := c.RevokeBatch(ctx, batch)
 		for i := 0; i < len(batch) && cli.IsStatus(err, http.StatusForbidden); i++ {
 			if _, err := c.RevokeBatch(ctx, batch[i:i+1]); cli.IsStatus(err, http.StatusForbidden) {
-				return keyfile.RowError{Line: probes.lines[batch[i]], Reason: "you may not revoke the tokens of this account: remove its rows, or ask an administrator"}
+				return cli.Denied.Errorf("%w", keyfile.RowError{Line: probes.lines[batch[i]], Reason: "you may not revoke the tokens of this account: remove its rows, or ask an administrator"})
 			}
 		}
+		if errors.Is(err, jetonclient.ErrOutcomeUnknown) { // but this request has changed nothing
+			return cli.Unavailable.Errorf("%s did not confirm your permission; run the command again", c.Where(err))
+		}
 		if err != nil {
-			return err
+			return c.Explained(err)
 		}
 	}
 	return nil
@@ -87,7 +90,7 @@ func (l nameList) checkPermitted(ctx context.Context, c *cli.Client) error {
 // ownLast returns the names in the order of their revocation. If the caller's own token came first, the next batch
 // would be refused. The other tokens of its account precede it, because an access token does not name its parent.
 func (l nameList) ownLast(ctx context.Context, c *cli.Client) []string {
-	me, _ := c.API.WhoAmI(ctx) // without an answer, the order stays
+	me, _ := c.API.WhoAmI(ctx) // if this fails, the order stays
 	rank := func(name string) int {
 		switch {
 		case name == me.Username+"/"+me.Token:
@@ -117,16 +120,22 @@ func (l nameList) revoke(ctx context.Context, p *cli.Program, c *cli.Client, out
 	noteRows(p, "", missing)
 	revoked := len(found) - len(missing)
 	err = p.Print(output, map[string]int{"revoked": revoked, "not_found": len(missing)}, cli.Text(fmt.Sprintf("%d revoked, %d not found\n", revoked, len(missing))))
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	return listResult(p, missing != nil, survivors, ignoreNotFound)
+}
+
+// listResult returns the error of a list that was revoked or previewed to its end.
+func listResult(p *cli.Program, someMissing, survivors, ignoreNotFound bool) error {
+	switch {
 	case survivors && ignoreNotFound:
 		return errSurvivor
-	case missing == nil:
+	case !someMissing:
 		return nil
 	case ignoreNotFound:
-		p.Notef("note: those rows are ignored because of --ignore-not-found")
+		p.Notef("note: the tokens that were not found are ignored because of --ignore-not-found")
 		return nil
 	}
-	return cli.NotFound.Errorf("unless those tokens were revoked earlier, check their names in 'jeton token list'")
+	return cli.NotFound.Errorf("unless the tokens that were not found were revoked earlier, check their names in 'jeton token list'")
 }

@@ -70,6 +70,7 @@ func readNames(text, account string) (list nameList, err error) {
 	r := csv.NewReader(strings.NewReader(text))
 	r.Comma, r.Comment, r.FieldsPerRecord, r.TrimLeadingSpace = separator, comment, -1, separator != '\t'
 	var header []string
+	lines, tableWidth := strings.Split(text, "\n"), len(TokenHeader)
 	list.created = map[string]time.Time{}
 	for {
 		cells, err := r.Read()
@@ -82,7 +83,7 @@ func readNames(text, account string) (list nameList, err error) {
 		line, _ := r.FieldPos(0)
 		switch columns, whole := asHeader(cells), strings.TrimSpace(strings.Join(cells, "")); {
 		case columns != nil:
-			header = columns
+			header, tableWidth = columns, widthOf(lines[line-1])
 			for i, heading := range header {
 				if heading != "" && !slices.Contains(ownColumns(), heading) {
 					list.addForeign(i, heading)
@@ -95,18 +96,32 @@ func readNames(text, account string) (list nameList, err error) {
 				return list, keyfile.RowError{Line: line, Reason: err.Error()}
 			}
 			list.add(name, line)
-			if separator != ' ' { // a table's cells have spaces
+			if separator != ' ' {
 				list.readOtherCells(name, cells, header)
+			} else if widthOf(lines[line-1]) > tableWidth {
+				list.addForeign(tableWidth, "")
 			}
 		}
 	}
 }
 
-// ownColumns has the headings of token list in lower case, and each word of them.
-var ownColumns = sync.OnceValue(func() (columns []string) {
+// tableGap separates the cells of a table, which may have single spaces themselves.
+var tableGap = regexp.MustCompile(`\s{2,}|\t`)
+
+// widthOf returns the number of cells in a line of a table.
+func widthOf(line string) int { return len(tableGap.Split(strings.TrimSpace(line), -1)) }
+
+// csvColumns has the header of token list -o csv.
+var csvColumns = sync.OnceValue(func() (columns []string) {
 	for _, cell := range (TokenInfo{}).Cells() {
 		columns = append(columns, cell[0])
 	}
+	return columns
+})
+
+// ownColumns also has the headings of the table in lower case, and each word of them.
+var ownColumns = sync.OnceValue(func() []string {
+	columns := slices.Clone(csvColumns())
 	for _, heading := range TokenHeader {
 		heading = strings.ToLower(strings.TrimSuffix(heading, cli.OptionalColumn))
 		columns = append(append(columns, heading), strings.Fields(heading)...)
@@ -116,17 +131,20 @@ var ownColumns = sync.OnceValue(func() (columns []string) {
 
 // readOtherCells notes a row's time of creation, and the columns in which a reviewer may have marked the row.
 func (l *nameList) readOtherCells(name string, cells, header []string) {
+	if header == nil && len(cells) >= len(csvColumns()) {
+		header = csvColumns()
+	} else if header == nil {
+		header = csvColumns()[:3] // the account, the name and the type
+	}
 	for i, cell := range cells {
 		switch cell = strings.TrimSpace(cell); {
-		case cell == "", header == nil && i < len(TokenInfo{}.Cells()):
-		case i >= len(header):
+		case cell == "":
+		case i >= len(header) || header[i] == "":
 			l.addForeign(i, "")
 		case header[i] == "creation":
 			if created, err := time.Parse(time.RFC3339, cell); err == nil {
 				l.created[name] = created
 			}
-		case header[i] == "":
-			l.addForeign(i, "")
 		}
 	}
 }

@@ -48,7 +48,7 @@ func setOf(names []string) map[string]bool {
 
 // namesakeText says where a file token works, and how to delete it.
 func (t TokenInfo) namesakeText() string {
-	return fmt.Sprintf("a file token named %s works on %s, and 'jeton token revoke' does not end it; delete it on each of those nodes with: %s",
+	return fmt.Sprintf("a file token named %s works on %s, and 'jeton token revoke' does not revoke it; delete it on each of those nodes with: %s",
 		t.qualifiedName(), strings.Join(t.Nodes, ", "), remedy.DeleteFileToken(t.ServiceAccount, t.Name))
 }
 

@@ -28,8 +28,9 @@ func (t previewed) row() []string {
 	return []string{t.Name, cli.Minute(t.Created), cli.UsedHour(t.LastUsed), "would be revoked"}
 }
 
-// preview lists what revoke would do, in the order of the list. It needs only the privilege to read.
-func (l nameList) preview(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice) error {
+// preview lists what revoke would do, in the order of the list, and fails where revoke would. It needs only the
+// privilege to read.
+func (l nameList) preview(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, ignoreNotFound bool) error {
 	existing := map[string]tokenTimes{}
 	for account, names := range byAccount(l.names) {
 		wanted := setOf(names)
@@ -64,11 +65,10 @@ func (l nameList) preview(ctx context.Context, p *cli.Program, c *cli.Client, ou
 	}
 	p.Notef("%d would be revoked, %d not found; nothing was changed", len(existing), len(l.names)-len(existing))
 	if newer > 0 {
-		p.Notef("warning: %d of these tokens are newer than the list; to keep them, remove their rows or make a fresh list", newer)
+		p.Notef("warning: tokens that are newer than their rows: %d; to keep them, remove their rows or make a fresh list", newer)
 	}
 	if undated > 0 {
-		p.Notef("note: %d rows lack the column creation as 'jeton token list -o csv' writes it, so a token that was created again is not marked", undated)
+		p.Notef("note: a token that was created again is marked only if its row has the column creation, as 'jeton token list -o csv' writes it; rows without it: %d", undated)
 	}
-	warnAboutSurvivors(ctx, p, c, l.names)
-	return nil
+	return listResult(p, len(existing) < len(l.names), warnAboutSurvivors(ctx, p, c, l.names), ignoreNotFound)
 }

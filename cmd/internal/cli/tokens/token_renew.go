@@ -66,10 +66,7 @@ With --identity, the command also updates the directory when the cluster's CA or
 		if !errors.Is(caErr, jetonclient.ErrUnavailable) {
 			addressErr = updateAddresses(cmd.Context(), p, &dir, c)
 		}
-		result, err := renewal.Renew(cli.MayNotChange(cmd.Context()), c.API, *path)
-		if result.Renewed {
-			c.MarkChanged()
-		}
+		result, err := renewal.Renew(p.MayChange(cmd.Context()), c.API, *path)
 		switch {
 		case errors.Is(err, jetonclient.ErrUnauthenticated) && dir.Repair() != "":
 			return cli.Denied.Errorf("the cluster refuses this machine's token; %s", dir.Repair())
@@ -78,7 +75,7 @@ With --identity, the command also updates the directory when the cluster's CA or
 		case err != nil:
 			return c.Explained(err)
 		case !result.Renewable:
-			return fmt.Errorf("cannot renew %s: %s", result.Token, cli.Visible(result.Reason))
+			return cli.Conflict.Errorf("cannot renew %s: %s", result.Token, cli.Visible(result.Reason))
 		}
 		if err := cmp.Or(p.WarnIfNotDurable(result.NotDurable), renewal.CheckFile(*path)); err != nil {
 			p.Notef("warning: %s", cli.Visible(err.Error()))

@@ -36,7 +36,7 @@ then warns, and with --ignore-not-found it fails.`,
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		name := args[0] + "/" + args[1]
 		if *dryRun {
-			return nameList{names: []string{name}}.preview(ctx, p, c, output)
+			return nameList{names: []string{name}}.preview(ctx, p, c, output, cli.IgnoresNotFound(cmd))
 		}
 		var result error
 		switch err := c.Explained(c.API.RevokeToken(ctx, args[0], args[1])); {

@@ -78,6 +78,9 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 	}
 	if f.Revoked && verb == "revoke" {
 		c.MarkChanged()
+		if !f.Previous && token.Kind(f.Kind) == token.KindService {
+			defer warnAboutSurvivors(ctx, p, c, []string{f.Owner + "/" + f.Name})
+		}
 	}
 	if err := p.Print(output, f, cli.Text(findingText(f, verb == "inspect"))); err != nil {
 		return err
