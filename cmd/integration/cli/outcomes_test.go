@@ -187,7 +187,8 @@ func TestNoCommandIgnoresAnEmptyAddressOrFileSilently(t *testing.T) {
 				if f.Value.Type() != "string" || !slices.Contains([]string{"FILE", "DIRECTORY", "URL"}, cli.Placeholder(f)) || emptyIsAValue(cmd, f) {
 					return
 				}
-				if o := refused.Do(cmd.line, "--"+f.Name, ""); o.Code != exit.Usage && !strings.Contains(o.Stderr, "--"+f.Name+" is empty") {
+				namesFlag := regexp.MustCompile("--" + f.Name + "( is empty|: )").MatchString
+				if o := refused.Do(cmd.line, "--"+f.Name, ""); o.Code != exit.Usage && !namesFlag(o.Stderr) {
 					t.Errorf("jeton %s --%s '' does not name the flag: %s", cmd.line, f.Name, o.Stderr)
 				}
 			}

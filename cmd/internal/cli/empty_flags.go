@@ -17,8 +17,8 @@ var fallbacks = map[string]fallback{
 	"cacert":            {"JETON_CACERT", "the default CA"},
 	"config":            {"JETON_PATH_CONF", "the default directory"},
 	"data":              {"", "a temporary directory"},
-	"names-file":        {"", "its argument"},
 	"jwt-file":          {"JETON_JWT_FILE", "the default source of a JWT"},
+	"names-file":        {"", "its argument"},
 	"new-password-file": {"", "the terminal or stdin"},
 	"node-url":          {"JETON_URL", "the default address"},
 	"passphrase-file":   {"", "no passphrase"},
@@ -31,7 +31,7 @@ var fallbacks = map[string]fallback{
 func (p *Program) warnAboutEmptyFlags(cmd *cobra.Command) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		instead, ignored := fallbacks[f.Name]
-		if !ignored || f.Value.Type() != "string" || f.Value.String() != "" {
+		if !ignored || f.Value.Type() != "string" || f.Value.String() != "" || f.DefValue != "" { // an empty value replaces a default
 			return
 		}
 		used, value := instead.otherwise, p.Getenv(instead.variable)
