@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -28,9 +29,27 @@ type client struct {
 func (r release) newClient(ca string) client {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(ca))
-	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: r.host()}}
+	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: r.host()}, DialContext: dialWithFIN}
 	r.t.Cleanup(transport.CloseIdleConnections)
 	return client{host: r.host(), http: &http.Client{Transport: transport, Timeout: time.Minute}}
+}
+
+// dialWithFIN returns a connection that ends with a FIN. A socket that is closed with unread data, such as the end
+// of TLS, sends only a RST, which connection tracking can ignore. The Service then sends the next connection from
+// that port to the same pod, even if the pod has been deleted.
+func dialWithFIN(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	return finConn{conn.(*net.TCPConn)}, nil
+}
+
+type finConn struct{ *net.TCPConn }
+
+func (c finConn) Close() error {
+	_ = c.CloseWrite() // it fails only if the connection has already ended
+	return c.TCPConn.Close()
 }
 
 func (c client) transport() *http.Transport { return c.http.Transport.(*http.Transport) }
