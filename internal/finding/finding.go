@@ -20,7 +20,7 @@ const Critical, Warning, Notice = problem.Critical, problem.Warning, problem.Not
 
 // Finding is one thing to look at. Its texts begin in lower case, and have no final period.
 type Finding struct {
-	Code     string   `json:"code"` // programs rely on the codes, which docs/reference/status.md lists
+	Code     string   `json:"code"` // programs rely on the codes, which docs/operate/runbooks.md lists
 	Node     string   `json:"node,omitempty"`
 	Severity Severity `json:"severity"`
 	Title    string   `json:"title"`

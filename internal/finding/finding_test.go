@@ -1,17 +1,13 @@
 package finding
 
 import (
-	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"jeton/internal/fleet"
 	"jeton/internal/person"
 	"jeton/internal/problem"
-	"jeton/internal/testing/testkit"
 	"jeton/internal/text/shell"
 	"jeton/security/service"
 )
@@ -106,18 +102,6 @@ func TestEachProblemHasOneFindingThatNamesIt(t *testing.T) {
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("when %s, the findings are %q, want %q", c.when, got, c.want)
-		}
-	}
-}
-
-func TestTheManualListsEveryCode(t *testing.T) {
-	manual := testkit.ReadFile(t, "../../docs/reference/status.md")
-	sources, _ := filepath.Glob("*.go") // the pattern is valid
-	for _, path := range append(sources, "../problem/problem.go", "../fleet/findings.go") {
-		for _, match := range regexp.MustCompile(`(?:Code: |Kind{|, (?:Critical|Warning|Notice), )"(\w+)",`).FindAllStringSubmatch(testkit.ReadFile(t, path), -1) {
-			if !strings.Contains(manual, "`"+match[1]+"`") {
-				t.Errorf("the manual lacks the code %s of %s", match[1], path)
-			}
 		}
 	}
 }

@@ -19,8 +19,8 @@ const (
 	ifDead = "if that process is dead, even if you have started a new one, declare that with"
 )
 
-// findings says what to do about a list. Instances of one account that have the same trouble share a finding.
-func findings(list List, now time.Time) []Finding {
+// FindingsOf says what to do about a list. Instances of one account that have the same trouble share a finding.
+func FindingsOf(list List, now time.Time) []Finding {
 	type trouble struct{ account, service, kind, what string }
 	var order []trouble
 	groups := map[trouble][]Instance{}

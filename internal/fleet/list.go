@@ -52,7 +52,7 @@ func (k *Keeper) List(ctx context.Context, scope Scope, exposures func(state *fs
 	slices.SortFunc(b.Instances, func(x, y Instance) int {
 		return cmp.Or(cmp.Compare(x.Account, y.Account), cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Service, y.Service), cmp.Compare(x.Host, y.Host), cmp.Compare(x.ID, y.ID))
 	})
-	b.Findings = findings(b.withHiddenProblems(), b.now)
+	b.Findings = FindingsOf(b.withHiddenProblems(), b.now)
 	b.addUnreached(scope, k.serviceURLs(b.state)) // after the findings, which treat every Problem as critical
 	for _, i := range b.Instances {
 		if i.State == Lost && i.OutageUntil != 0 {

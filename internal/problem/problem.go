@@ -88,13 +88,13 @@ func (k Kind) At(node, cause, remedy string) Problem {
 // New returns a problem that belongs to no single node.
 func (k Kind) New(cause, remedy string) Problem { return k.At("", cause, remedy) }
 
-// The kinds. Programs rely on their codes, which docs/reference/status.md lists.
+// The kinds. Programs rely on their codes, which docs/operate/runbooks.md lists.
 var (
 	NoLeader       = Kind{"no_leader", Critical, "the cluster has no leader"}
 	MajorityAtRisk = Kind{"majority_at_risk", Critical, "restarts may lose the majority"}
 	HealthUnknown  = Kind{"health_unknown", Warning, "the leader has not reported yet"}
 	VoterMissing   = Kind{"voter_missing", Warning, "a voter has not been replaced"}
-	SecondCluster  = Kind{"second_cluster", Warning, "there is a second cluster"}
+	SecondCluster  = Kind{"second_cluster", Critical, "there is a second cluster"}
 	SettingsDiffer = Kind{"settings_differ", Warning, "the nodes' settings differ"}
 	IssuerHasPath  = Kind{"sso_issuer_path", Warning, "oauth.issuer has a path"}
 	StateLarge     = Kind{"state_large", Warning, "the state is nearly too large for a backup"}

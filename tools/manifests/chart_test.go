@@ -36,7 +36,7 @@ resources: {limits: {memory: 1.5Gi}}
 service: {type: LoadBalancer, annotations: {a.example/internal: "true"}}
 certificateNames: [jeton.example, "::1"]
 backup: {enabled: true, existingClaim: backups, includeCA: true}
-serviceMonitor: {enabled: true, labels: {release: prometheus}}
+serviceMonitor: {enabled: true, labels: {release: prometheus}, runbookPrefix: "https://git.example.com/jeton/blob/main/"}
 settings: {logger.level: debug}
 clusterSettings: {oauth.audiences: [https://a.example, $(b)], autopilot.max_trailing_logs: 1000000, autopilot.cleanup_dead_servers: true, auth.lease: ""}
 trustServiceAccounts: {enabled: true}
@@ -132,6 +132,21 @@ func TestTheChartHasTheAlertRulesOfTheDocuments(t *testing.T) {
 	}
 }
 
+func TestTheAlertsLinkToTheRunbooksBelowThePrefix(t *testing.T) {
+	for prefix, want := range map[string]string{
+		"":                             "",
+		"https://git.example.com/j":    "https://git.example.com/j/",
+		"http://wiki:8080/j/?path=v1/": "http://wiki:8080/j/?path=v1/",
+	} {
+		values := `serviceMonitor: {enabled: true, runbookPrefix: "` + prefix + `"}`
+		for _, rule := range decode[monitoring.PrometheusRule](t, render(t, values)["monitoring.yaml"], 2).Spec.Groups[0].Rules {
+			if got := rule.Annotations["runbook_url"]; got != want+"docs/operate/runbooks.md#"+strings.ToLower(rule.Alert) {
+				t.Errorf("with the prefix %q, %s links to %s", prefix, rule.Alert, got)
+			}
+		}
+	}
+}
+
 func TestThePlainManifestsAreRenderedFromTheChart(t *testing.T) {
 	files := render(t, "existingSecret: jeton")
 	for name, text := range files {
@@ -168,19 +183,20 @@ func TestTheChartPassesHelmsLintAndTheSchemasOfKubernetes(t *testing.T) {
 
 func TestWrongValuesAreRefusedByName(t *testing.T) {
 	for values, name := range map[string]string{
-		"backup: {existingClaim: b}":        "backup.enabled",
-		"apply: {file: accounts.yml}":       "--set-file",
-		"settings: {http.port: 1}":          "http.port",
-		"settings: {cluster: {name: a}}":    "cluster.name",
-		"extraEnv: {TZ: UTC}":               "extraEnv",
-		"extraContainers: [{image: a}]":     "extraContainers",
-		"replicas: 2":                       "replicas",
-		"replicaCount: 3":                   "replicaCount",
-		"backup: {enable: true}":            "enable",
-		"backup: {interval: daily}":         "interval",
-		"resources: {limits: {memory: 1G}}": "memory",
-		"certificateNames: ['a, b']":        "certificateNames",
-		"image: {tag: 1.10}":                "tag",
+		"backup: {existingClaim: b}":         "backup.enabled",
+		"apply: {file: accounts.yml}":        "--set-file",
+		"settings: {http.port: 1}":           "http.port",
+		"settings: {cluster: {name: a}}":     "cluster.name",
+		"extraEnv: {TZ: UTC}":                "extraEnv",
+		"extraContainers: [{image: a}]":      "extraContainers",
+		"replicas: 2":                        "replicas",
+		"replicaCount: 3":                    "replicaCount",
+		"backup: {enable: true}":             "enable",
+		"backup: {interval: daily}":          "interval",
+		"resources: {limits: {memory: 1G}}":  "memory",
+		"certificateNames: ['a, b']":         "certificateNames",
+		"serviceMonitor: {runbookPrefix: a}": "runbookPrefix",
+		"image: {tag: 1.10}":                 "tag",
 	} {
 		if _, err := tryRender(t, "jeton", values); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: %v", values, err)

@@ -263,8 +263,8 @@ func TestEveryAlertSaysWhatItIsHowBadAndWhatToDo(t *testing.T) {
 // runbooks is the page that the alerts link to, from the root of the repository.
 const runbooks = "docs/operate/runbooks.md"
 
-// runbookStart matches the heading of an alert's section, and the severity with which its text begins.
-var runbookStart = regexp.MustCompile(`(?m)^#+ (Jeton\w*)\n+(?:\*\*(\w+)\.\*\*)?`)
+// runbookStart matches the heading of an alert's section, and the line with the alert's name and severity.
+var runbookStart = regexp.MustCompile("(?m)^#+ (Jeton\\w*)\\n+(?:- Alert `(\\w+)` \\((\\w+)\\))?")
 
 func TestAlertsAndRunbooksMatch(t *testing.T) {
 	page, err := os.ReadFile("../../" + runbooks)
@@ -276,11 +276,17 @@ func TestAlertsAndRunbooksMatch(t *testing.T) {
 		if _, seen := severities[match[1]]; seen {
 			t.Errorf("%s has two sections %s", runbooks, match[1])
 		}
-		severities[match[1]] = strings.ToLower(match[2])
+		if match[2] != match[1] {
+			t.Errorf("the section %s of %s does not begin with its alert", match[1], runbooks)
+		}
+		severities[match[1]] = match[3]
 	}
 	for _, r := range theRules(t) {
 		if got, want := r.Annotations["runbook_url"], runbooks+"#"+strings.ToLower(r.Alert); got != want {
 			t.Errorf("%s has the runbook_url %q, want %q", r.Alert, got, want)
+		}
+		if got, want := r.Annotations["runbook_command"], "jeton docs "+r.Alert; got != want {
+			t.Errorf("%s has the runbook_command %q, want %q", r.Alert, got, want)
 		}
 		if got, found := severities[r.Alert]; !found {
 			t.Errorf("%s has no section %s", runbooks, r.Alert)

@@ -69,6 +69,7 @@ var rules = []rule{
 		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/child", "cmd/internal/cli/identity", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/system/logthrottle", "internal/person", "security/token"},
 		foreign: []string{"github.com/spf13"},
 	},
+	commands("manual", "internal/manual", "internal/text/levenshtein"),
 	commands("record", "internal/finding", "cmd/internal/cli/identity", "internal/person", "internal/rolemapping", "internal/text/wildcard", "internal/text/bytesize", "internal/text/timevalue", "internal/text/levenshtein", "internal/servicelint", "internal/text/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("renewal", "security/token", "security/workload"),
 	commands("server", "cmd/internal/cli/apply", "cmd/internal/cli/child", "internal/memory", "node", "node/settings", "security/token"),
@@ -114,6 +115,13 @@ var rules = []rule{
 		pkg:     "security",
 		ours:    []string{"internal/diskspace", "internal/filecompare", "internal/memory", "internal/remedy", "internal/person", "internal/servicelint", "internal/text/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/serviceca", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/text/timevalue", "internal/text/wildcard", "cluster/peer", "internal/fanout", "internal/text/shell", "security/trust", "security/workload", "internal/lending", "internal/outage", "internal/overload", "internal/fleet"},
 		foreign: []string{"golang.org/x/sync/semaphore", "golang.org/x/sync/singleflight"},
+	},
+	{
+		pkg: "docs",
+	},
+	{
+		pkg:  "internal/manual",
+		ours: []string{"docs"},
 	},
 	{
 		pkg: "internal/overload",

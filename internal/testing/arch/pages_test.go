@@ -11,17 +11,16 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"jeton/internal/manual"
 )
 
 var (
 	repository = os.DirFS("../../..")
 
 	codeSpan = regexp.MustCompile("``.*?``|`[^`]*`")
-	heading  = regexp.MustCompile(`(?m)^#{1,6} +(.*?)[ #]*$`)
 	// linkTarget matches inline links and images, link definitions, and HTML attributes.
 	linkTarget = regexp.MustCompile(`(?m)\]\(<?([^)>\s]+)|^\[[^\]^]+\]: +(\S+)|\b(?:href|src)="([^"]+)"`)
-	linkedText = regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`)
-	notInSlug  = regexp.MustCompile(`[^\pL\pN _-]`)
 	// mention is a page as code and messages name it, from the root of the repository.
 	mention = regexp.MustCompile(`(?:^|[^\w/])(docs/[\w/.-]+\.md(?:#[\w-]+)?)`)
 )
@@ -149,14 +148,8 @@ func links(page, text string) (found []link) {
 // anchors returns the names that GitHub gives to the page's headings.
 func anchors(text string) map[string]bool {
 	found := map[string]bool{}
-	for _, match := range heading.FindAllStringSubmatch(withoutCodeBlocks(text), -1) {
-		title := strings.ToLower(linkedText.ReplaceAllString(match[1], "$1"))
-		slug := strings.ReplaceAll(notInSlug.ReplaceAllString(title, ""), " ", "-")
-		anchor := slug
-		for n := 1; found[anchor]; n++ {
-			anchor = fmt.Sprintf("%s-%d", slug, n)
-		}
-		found[anchor] = true
+	for _, section := range manual.Split("", text) {
+		found[section.Anchor] = true
 	}
 	return found
 }

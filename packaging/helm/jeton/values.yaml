@@ -86,6 +86,9 @@ serviceMonitor:
   labels: {}
   # The alert rules cover all Jeton clusters of a Prometheus, so one release needs them.
   rules: true
+  # The URL of your copy of Jeton's repository, such as https://git.example.com/jeton/blob/main.
+  # It makes the alerts' links to their runbooks absolute.
+  runbookPrefix: ""
 
 # More settings for each node's jeton.yml, such as logger.level: debug. The audit log is on, with
 # files that fit the volume, unless you set xpack.security.audit.enabled or .logfile.max_size here.

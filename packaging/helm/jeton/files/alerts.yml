@@ -13,6 +13,7 @@ groups:
           description: >-
             No other alert can fire. Add a job whose name begins with "jeton".
           runbook_url: docs/operate/runbooks.md#jetonnotwatched
+          runbook_command: jeton docs JetonNotWatched
 
       - alert: JetonNodeDown
         expr: up{job=~"jeton.*"} == 0
@@ -25,6 +26,7 @@ groups:
             The node is down or refuses the scrape. Read the reason on
             Prometheus' Targets page.
           runbook_url: docs/operate/runbooks.md#jetonnodedown
+          runbook_command: jeton docs JetonNodeDown
 
       - alert: JetonNoLeader
         expr: max by (job) (jeton_cluster_leader_known) == 0
@@ -34,9 +36,10 @@ groups:
         annotations:
           summary: "No node of {{ $labels.job }} knows a leader"
           description: >-
-            Changes fail, and authentications soon will. Start the nodes that
-            are down.
+            Changes fail, and authentications soon will. Stop no node yet. Run
+            "jeton status" as a file user, and follow the runbook.
           runbook_url: docs/operate/runbooks.md#jetonnoleader
+          runbook_command: jeton docs JetonNoLeader
 
       - alert: JetonNodeWithoutLeader
         expr: jeton_cluster_leader_known == 0 and on (job) max by (job) (jeton_cluster_leader_known) == 1
@@ -48,6 +51,7 @@ groups:
           description: >-
             The node is partitioned, and refuses changes. Read its log.
           runbook_url: docs/operate/runbooks.md#jetonnodewithoutleader
+          runbook_command: jeton docs JetonNodeWithoutLeader
 
       - alert: JetonToleranceLost
         expr: >-
@@ -61,6 +65,7 @@ groups:
           description: >-
             A voter is unhealthy. Find it with "jeton node list".
           runbook_url: docs/operate/runbooks.md#jetontolerancelost
+          runbook_command: jeton docs JetonToleranceLost
 
       - alert: JetonSecondCluster
         expr: jeton_other_cluster_seen == 1
@@ -73,6 +78,7 @@ groups:
             A node may have started a second cluster, which refuses valid
             tokens. Find it with "jeton status".
           runbook_url: docs/operate/runbooks.md#jetonsecondcluster
+          runbook_command: jeton docs JetonSecondCluster
 
       - alert: JetonMemberCleanedUp
         expr: increase(jeton_autopilot_removals_total[1h]) > 0
@@ -85,6 +91,7 @@ groups:
             The member was unreachable for too long. Find its name in the
             leader's log.
           runbook_url: docs/operate/runbooks.md#jetonmembercleanedup
+          runbook_command: jeton docs JetonMemberCleanedUp
 
       - alert: JetonElectionsOften
         expr: max by (job) (changes(jeton_cluster_term[15m])) > 3
@@ -96,6 +103,7 @@ groups:
           description: >-
             Each election pauses changes. Check the leader's load.
           runbook_url: docs/operate/runbooks.md#jetonelectionsoften
+          runbook_command: jeton docs JetonElectionsOften
 
       - alert: JetonNodeWithoutLease
         expr: jeton_lease_remaining_seconds == 0 unless on (job, instance) jeton_consistency_mode{mode="quorum"} == 1
@@ -108,6 +116,7 @@ groups:
             The node must ask the leader about every credential. Request
             /readyz?verbose from it.
           runbook_url: docs/operate/runbooks.md#jetonnodewithoutlease
+          runbook_command: jeton docs JetonNodeWithoutLease
 
       - alert: JetonBarrierTimeouts
         expr: increase(jeton_barrier_timeouts_total[10m]) > 0
@@ -120,6 +129,7 @@ groups:
             An unreachable member may have accepted a revoked credential. Retry
             the revocation.
           runbook_url: docs/operate/runbooks.md#jetonbarriertimeouts
+          runbook_command: jeton docs JetonBarrierTimeouts
 
       - alert: JetonTakeAwaysWait
         expr: >-
@@ -133,6 +143,7 @@ groups:
           description: >-
             They wait for an unreachable member. Find it with "jeton node list".
           runbook_url: docs/operate/runbooks.md#jetontakeawayswait
+          runbook_command: jeton docs JetonTakeAwaysWait
 
       - alert: JetonServiceOnOutageTime
         expr: min by (job, service) (jeton_outage_remaining_seconds)
@@ -145,6 +156,7 @@ groups:
             The service may admit revoked callers. Find the missing nodes and
             guards with "jeton status".
           runbook_url: docs/operate/runbooks.md#jetonserviceonoutagetime
+          runbook_command: jeton docs JetonServiceOnOutageTime
 
       - alert: JetonServiceWithoutGuard
         expr: max by (job, service) (jeton_service_without_guard) == 1
@@ -157,6 +169,7 @@ groups:
             No guard of the service is connected. Find its host with "jeton
             status".
           runbook_url: docs/operate/runbooks.md#jetonservicewithoutguard
+          runbook_command: jeton docs JetonServiceWithoutGuard
 
       - alert: JetonProxyPortNotReady
         expr: jeton_proxy_port_ready == 0
@@ -168,6 +181,7 @@ groups:
           description: >-
             Its callers get 502 or 503. Read the proxy's log.
           runbook_url: docs/operate/runbooks.md#jetonproxyportnotready
+          runbook_command: jeton docs JetonProxyPortNotReady
 
       # The gauge keeps its value until the next request, so an idle port must not alert.
       - alert: JetonProxyPortFailing
@@ -182,6 +196,7 @@ groups:
           description: >-
             Its callers get 502 or 503. Find the cause with "jeton status".
           runbook_url: docs/operate/runbooks.md#jetonproxyportfailing
+          runbook_command: jeton docs JetonProxyPortFailing
 
       - alert: JetonGuardNotReady
         expr: jeton_guard_ready == 0
@@ -193,6 +208,7 @@ groups:
           description: >-
             Its callers get 503. Read the guard's log.
           runbook_url: docs/operate/runbooks.md#jetonguardnotready
+          runbook_command: jeton docs JetonGuardNotReady
 
       - alert: JetonGuardUpstreamFailing
         expr: jeton_guard_upstream_failing == 1
@@ -204,6 +220,7 @@ groups:
           description: >-
             Its callers get 502. "jeton status" names the cause.
           runbook_url: docs/operate/runbooks.md#jetonguardupstreamfailing
+          runbook_command: jeton docs JetonGuardUpstreamFailing
 
       - alert: JetonGuardDelaysRevocations
         expr: increase(jeton_guard_delays_total[15m]) > 0
@@ -216,6 +233,7 @@ groups:
             Revocations waited for up to two seconds. Search the node's log for
             "a guard has delayed revocations".
           runbook_url: docs/operate/runbooks.md#jetonguarddelaysrevocations
+          runbook_command: jeton docs JetonGuardDelaysRevocations
 
       - alert: JetonSheds
         expr: rate(jeton_sheds_total[5m]) > 0
@@ -229,6 +247,7 @@ groups:
             address (limit="source") or in all (limit="node"): here
             {{ $labels.limit }}. Find the sender with "jeton audit".
           runbook_url: docs/operate/runbooks.md#jetonsheds
+          runbook_command: jeton docs JetonSheds
 
       - alert: JetonNodeLate
         expr: >-
@@ -243,6 +262,7 @@ groups:
             It is overloaded, or gets too little CPU time. Find the source of the
             load, or add CPU or nodes.
           runbook_url: docs/operate/runbooks.md#jetonnodelate
+          runbook_command: jeton docs JetonNodeLate
 
       - alert: JetonUndecided
         expr: sum by (job, instance) (rate(jeton_authentications_total{outcome="undecided"}[5m])) > 0
@@ -254,6 +274,7 @@ groups:
           description: >-
             They get 503. Request /readyz?verbose from the node.
           runbook_url: docs/operate/runbooks.md#jetonundecided
+          runbook_command: jeton docs JetonUndecided
 
       # The renewals of many guards would hide the errors of other requests.
       - alert: JetonServerErrors
@@ -269,6 +290,7 @@ groups:
             Requests fail at this node. Handle alerts about the leader or leases
             first.
           runbook_url: docs/operate/runbooks.md#jetonservererrors
+          runbook_command: jeton docs JetonServerErrors
 
       - alert: JetonClockAnomalies
         expr: increase(jeton_clock_anomalies_total[1h]) > 0
@@ -280,6 +302,7 @@ groups:
           description: >-
             The machine was frozen, or its clock was set. Check NTP.
           runbook_url: docs/operate/runbooks.md#jetonclockanomalies
+          runbook_command: jeton docs JetonClockAnomalies
 
       - alert: JetonClockDiffers
         expr: abs(jeton_clock_offset_seconds) > 10
@@ -291,6 +314,7 @@ groups:
           description: >-
             It differs from the majority of the voters. Synchronise it with NTP.
           runbook_url: docs/operate/runbooks.md#jetonclockdiffers
+          runbook_command: jeton docs JetonClockDiffers
 
       - alert: JetonAuditEventsDropped
         expr: increase(jeton_audit_dropped_total[15m]) > 0
@@ -302,6 +326,7 @@ groups:
           description: >-
             The events are lost. Check the disk of path.logs.
           runbook_url: docs/operate/runbooks.md#jetonauditeventsdropped
+          runbook_command: jeton docs JetonAuditEventsDropped
 
       - alert: JetonAuditWriteErrors
         expr: increase(jeton_audit_write_errors_total[15m]) > 0
@@ -313,6 +338,7 @@ groups:
           description: >-
             Events are dropped once the queue is full. Read the node's log.
           runbook_url: docs/operate/runbooks.md#jetonauditwriteerrors
+          runbook_command: jeton docs JetonAuditWriteErrors
 
       - alert: JetonMemberSlow
         expr: max by (job, member, code) (jeton_member_slow{code!="commits_stalled"}) == 1
@@ -325,6 +351,7 @@ groups:
             Revocations may wait for that node. "jeton status" gives the
             evidence, and says whether it is safe to stop the node.
           runbook_url: docs/operate/runbooks.md#jetonmemberslow
+          runbook_command: jeton docs JetonMemberSlow
 
       - alert: JetonCommitsStalled
         expr: max by (job, member) (jeton_member_slow{code="commits_stalled"}) == 1
@@ -336,6 +363,7 @@ groups:
           description: >-
             Its entries do not reach the other voters. Check its MTU.
           runbook_url: docs/operate/runbooks.md#jetoncommitsstalled
+          runbook_command: jeton docs JetonCommitsStalled
 
       - alert: JetonCommitsSlow
         expr: rate(raft_commitTime_sum[5m]) / rate(raft_commitTime_count[5m]) > 250
@@ -348,6 +376,7 @@ groups:
             Every change waits that long. See the disk's share in
             raft_boltdb_storeLogs.
           runbook_url: docs/operate/runbooks.md#jetoncommitsslow
+          runbook_command: jeton docs JetonCommitsSlow
 
       - alert: JetonLeaderLosesContact
         expr: max without (quantile) (avg_over_time((raft_leader_lastContact{quantile="0.99"} >= 0)[5m:1m])) > 650
@@ -360,6 +389,7 @@ groups:
             This can cause an election. Check the followers' load and the
             network.
           runbook_url: docs/operate/runbooks.md#jetonleaderlosescontact
+          runbook_command: jeton docs JetonLeaderLosesContact
 
       - alert: JetonClientsEvicted
         expr: sum by (job, instance) (rate(jeton_http_evictions_total[5m])) > 0
@@ -372,6 +402,7 @@ groups:
             The node has reached its connection limit. Check whether the clients
             are yours.
           runbook_url: docs/operate/runbooks.md#jetonclientsevicted
+          runbook_command: jeton docs JetonClientsEvicted
 
       - alert: JetonFewFilesLeft
         expr: process_open_fds{job=~"jeton.*"} / process_max_fds{job=~"jeton.*"} > 0.8
@@ -384,6 +415,7 @@ groups:
             At the limit, the node accepts no connections. Raise its open-file
             limit.
           runbook_url: docs/operate/runbooks.md#jetonfewfilesleft
+          runbook_command: jeton docs JetonFewFilesLeft
 
       - alert: JetonCertificateExpires
         expr: jeton_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -396,6 +428,7 @@ groups:
             Connections fail once it has expired. Follow the runbook for its
             kind.
           runbook_url: docs/operate/runbooks.md#jetoncertificateexpires
+          runbook_command: jeton docs JetonCertificateExpires
 
       - alert: JetonCertificateNotValidYet
         expr: jeton_certificate_not_before_timestamp_seconds > time()
@@ -407,6 +440,7 @@ groups:
           description: >-
             Its start date is in the future. Check the clocks.
           runbook_url: docs/operate/runbooks.md#jetoncertificatenotvalidyet
+          runbook_command: jeton docs JetonCertificateNotValidYet
 
       - alert: JetonCertificateRenewalFails
         expr: increase(jeton_certificate_renewal_failures_total[30m]) > 1.5
@@ -418,6 +452,7 @@ groups:
           description: >-
             The node retries every minute. Read its log.
           runbook_url: docs/operate/runbooks.md#jetoncertificaterenewalfails
+          runbook_command: jeton docs JetonCertificateRenewalFails
 
       - alert: JetonTLSFilesBad
         expr: jeton_tls_files_bad == 1
@@ -430,6 +465,7 @@ groups:
             The node uses the previous files, and would not start after a
             restart. Read its log.
           runbook_url: docs/operate/runbooks.md#jetontlsfilesbad
+          runbook_command: jeton docs JetonTLSFilesBad
 
       - alert: JetonCARotationWaits
         expr: max by (job) (jeton_ca_rotation_stage{stage=~"trusting|renewing"}) == 1
@@ -442,6 +478,7 @@ groups:
             Both CAs are trusted meanwhile. Find the node with "jeton ca
             status".
           runbook_url: docs/operate/runbooks.md#jetoncarotationwaits
+          runbook_command: jeton docs JetonCARotationWaits
 
       - alert: JetonTokensExpire
         # Nodes of 0.7.0 and earlier have only the second metric.
@@ -454,6 +491,7 @@ groups:
           description: >-
             Their programs will be refused. List the tokens with "jeton status".
           runbook_url: docs/operate/runbooks.md#jetontokensexpire
+          runbook_command: jeton docs JetonTokensExpire
 
       - alert: JetonTokenHasTwoHolders
         expr: max by (job, token, renewed_from, refused_from) (jeton_service_token_second_holder) > 0
@@ -466,6 +504,7 @@ groups:
             The token was copied or leaked. Run "jeton token rotate
             {{ $labels.token }} --grace 0", with --enroll for an enrolled machine.
           runbook_url: docs/operate/runbooks.md#jetontokenhastwoholders
+          runbook_command: jeton docs JetonTokenHasTwoHolders
 
       - alert: JetonExpiredTokenInUse
         expr: max by (job, account, token) (jeton_service_token_expired_in_use) > 0
@@ -478,6 +517,7 @@ groups:
             Its programs are refused. Run "jeton token rotate
             {{ $labels.account }}/{{ $labels.token }} --expires 90d", with --enroll for an enrolled machine.
           runbook_url: docs/operate/runbooks.md#jetonexpiredtokeninuse
+          runbook_command: jeton docs JetonExpiredTokenInUse
 
       - alert: JetonOldValueExpires
         expr: max by (job) (jeton_service_token_old_values_expiring{within="7d"}) > 0
@@ -490,6 +530,7 @@ groups:
             Some programs lack the new secret. List the tokens with "jeton
             status", and do not rotate them again.
           runbook_url: docs/operate/runbooks.md#jetonoldvalueexpires
+          runbook_command: jeton docs JetonOldValueExpires
 
       - alert: JetonDiskLow
         expr: jeton_disk_low == 1
@@ -502,6 +543,7 @@ groups:
             Once it is full, the node answers 503. See what it lacks with "jeton
             status".
           runbook_url: docs/operate/runbooks.md#jetondisklow
+          runbook_command: jeton docs JetonDiskLow
 
       - alert: JetonMemoryLow
         expr: jeton_memory_low == 1 unless jeton_memory_full == 1
@@ -514,6 +556,7 @@ groups:
             Installing a snapshot may kill the node, or a backup may not be
             restorable. See what to give it with "jeton status".
           runbook_url: docs/operate/runbooks.md#jetonmemorylow
+          runbook_command: jeton docs JetonMemoryLow
 
       - alert: JetonMemoryFull
         expr: jeton_memory_full == 1
@@ -526,6 +569,7 @@ groups:
             The node refuses new tokens, accounts and services. See what to give
             it with "jeton status".
           runbook_url: docs/operate/runbooks.md#jetonmemoryfull
+          runbook_command: jeton docs JetonMemoryFull
 
       # A restart resets the gauge after some repairs, so the rule looks back.
       - alert: JetonNodeRepaired
@@ -538,6 +582,7 @@ groups:
           description: >-
             Its disk may be failing. Read the cause with "jeton status".
           runbook_url: docs/operate/runbooks.md#jetonnoderepaired
+          runbook_command: jeton docs JetonNodeRepaired
 
       - alert: JetonNodeDamaged
         expr: jeton_damaged == 1
@@ -550,6 +595,7 @@ groups:
             The node may not start again. Find the file with "jeton node
             verify" before you restart it.
           runbook_url: docs/operate/runbooks.md#jetonnodedamaged
+          runbook_command: jeton docs JetonNodeDamaged
 
       # A member that has stopped serving may refuse the scrape, so the others report it.
       - alert: JetonMemberNotRepaired
@@ -563,6 +609,7 @@ groups:
             The member neither serves nor votes. Read the reason with "jeton
             status".
           runbook_url: docs/operate/runbooks.md#jetonmembernotrepaired
+          runbook_command: jeton docs JetonMemberNotRepaired
 
       - alert: JetonRestartBlocked
         expr: jeton_restart_blocked == 1
@@ -575,6 +622,7 @@ groups:
             The node works, but lacks a file permission that its next start needs.
             Do not stop it. Run "jeton status".
           runbook_url: docs/operate/runbooks.md#jetonrestartblocked
+          runbook_command: jeton docs JetonRestartBlocked
 
       - alert: JetonFileInvalid
         expr: jeton_file_invalid == 1
@@ -587,18 +635,20 @@ groups:
             Tokens, users or roles in that file may not work. Run "jeton status",
             which names the lines.
           runbook_url: docs/operate/runbooks.md#jetonfileinvalid
+          runbook_command: jeton docs JetonFileInvalid
 
       - alert: JetonStateDiffers
         expr: jeton_state_differs == 1
         for: 2m
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: "The state of {{ $labels.instance }} differs from that of other nodes"
           description: >-
             Some nodes may accept a revoked token, or refuse a valid one. Run
             "jeton node verify".
           runbook_url: docs/operate/runbooks.md#jetonstatediffers
+          runbook_command: jeton docs JetonStateDiffers
 
       - alert: JetonBackupOld
         expr: >-
@@ -612,6 +662,7 @@ groups:
           description: >-
             Scheduled backups fail. Read the node's log.
           runbook_url: docs/operate/runbooks.md#jetonbackupold
+          runbook_command: jeton docs JetonBackupOld
 
       - alert: JetonBudgetNearlyUsed
         expr: >-
@@ -626,6 +677,7 @@ groups:
             Beyond the budget, new records or logins are refused. Run "jeton
             budget".
           runbook_url: docs/operate/runbooks.md#jetonbudgetnearlyused
+          runbook_command: jeton docs JetonBudgetNearlyUsed
 
       - alert: JetonIssuerKeysOld
         expr: >-
@@ -640,15 +692,17 @@ groups:
             New keys are refused, and withdrawn ones accepted. Run "jeton issuer
             show {{ $labels.issuer }}".
           runbook_url: docs/operate/runbooks.md#jetonissuerkeysold
+          runbook_command: jeton docs JetonIssuerKeysOld
 
       - alert: JetonIssuerWithoutKeys
         expr: max by (job, issuer) (jeton_issuer_keys) == 0
         for: 5m
         labels:
-          severity: warning
+          severity: critical
         annotations:
           summary: "Issuer {{ $labels.issuer }} has no usable keys, so its JWTs are refused"
           description: >-
             Its workloads cannot log in. Run "jeton issuer show
             {{ $labels.issuer }}".
           runbook_url: docs/operate/runbooks.md#jetonissuerwithoutkeys
+          runbook_command: jeton docs JetonIssuerWithoutKeys

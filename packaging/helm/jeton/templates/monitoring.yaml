@@ -55,6 +55,10 @@ metadata:
   labels:
     {{- toYaml $labels | nindent 4 }}
 spec:
-  {{- .Files.Get "files/alerts.yml" | trim | nindent 2 }}
+  {{- $rules := .Files.Get "files/alerts.yml" }}
+  {{- with .Values.serviceMonitor.runbookPrefix }}
+  {{- $rules = replace "runbook_url: " (printf "runbook_url: %s/" (trimSuffix "/" .)) $rules }}
+  {{- end }}
+  {{- $rules | trim | nindent 2 }}
 {{- end }}
 {{- end }}
