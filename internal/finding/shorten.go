@@ -75,11 +75,13 @@ func (g similar) example(listAll string) List {
 	return List{f}
 }
 
-// headline returns a finding of one line.
+// headline returns a finding of one line, which has the code in its title.
 func (g similar) headline(listAll string) List {
-	title := g[0].Title + "; see: " + listAll
+	title := g[0].Title + " (" + g[0].Code + ")"
 	if len(g) > 1 {
-		title = g[0].Title + ", " + g.others(listAll)
+		title += ", " + g.others(listAll)
+	} else {
+		title += "; see: " + listAll
 	}
 	return List{{Severity: g[0].Severity, Title: title, Cause: title}}
 }

@@ -7,7 +7,7 @@ out=$1
 
 # Only files that git knows, because the examples save tokens beside themselves.
 files=$(git -c core.quotePath=false ls-files -- LICENSE README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md docker-compose.yml \
-	docs examples packaging/gitleaks packaging/helm packaging/kubernetes packaging/systemd packaging/jeton.yml packaging/jeton.default)
+	docs ':!docs/docs.go' examples packaging/gitleaks packaging/helm packaging/kubernetes packaging/systemd packaging/jeton.yml packaging/jeton.default)
 mkdir -p "$out"
 echo "$files" | while read -r file; do [ ! -e "$file" ] || echo "$file"; done | tar -c -f "$out.tar" -T -
 tar -x -f "$out.tar" -C "$out"

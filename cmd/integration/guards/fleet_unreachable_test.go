@@ -26,6 +26,7 @@ var unreachableEstates = []brokenEstate{
 			e.failThrough(e.proxyOf("shop/web", "--allow-plain-http"))
 		},
 		severity: finding.Warning, title: unreached, state: finding.Degraded,
+		runbook: "listens only on loopback", alert: "JetonProxyPortFailing",
 		advice: "--listen 0.0.0.0:8000", repair: func(e *estate) { e.replaceGuard("0.0.0.0:8000", e.upstream) },
 	},
 	{
@@ -37,6 +38,7 @@ var unreachableEstates = []brokenEstate{
 			testkit.WantIn(e.T, e.finding("shop/web"), "the connection is refused", "http://127.0.0.1:8001", "listens on port 8000")
 		},
 		severity: finding.Warning, title: unreached, state: finding.Degraded,
+		runbook: "the wrong port", alert: "JetonProxyPortFailing",
 		advice: "--service-url", repair: typing("service update shop/orders --service-url http://127.0.0.1:8000"),
 	},
 	{
@@ -50,6 +52,7 @@ var unreachableEstates = []brokenEstate{
 			testkit.WantIn(e.T, e.finding("shop/web"), "TLS handshake")
 		},
 		severity: finding.Warning, title: unreached, state: finding.Degraded,
+		runbook: "the wrong port or scheme", alert: "JetonProxyPortFailing",
 		advice: "url", repair: typing("service update shop/orders --service-url http://127.0.0.1:8000"),
 	},
 	{
@@ -67,7 +70,8 @@ var unreachableEstates = []brokenEstate{
 			e.entrance = proxy // the browser does not trust the service's root
 		},
 		severity: finding.Warning, title: "shop/orders has no guard", state: finding.NoGuard,
-		advice: "--tls auto", repair: func(e *estate) {
+		runbook: "with `--tls auto`",
+		advice:  "--tls auto", repair: func(e *estate) {
 			e.start(orders, "guard", orders, "--listen", "8443", "--upstream", e.upstream, "--tls", "auto")
 		},
 	},
@@ -83,6 +87,7 @@ var unreachableEstates = []brokenEstate{
 			testkit.WantIn(e.T, metrics, "jeton_guard_upstream_failing 1")
 		},
 		severity: finding.Critical, title: "a guard of shop/orders cannot reach its service", state: finding.Degraded,
+		runbook: "Start the service", alert: "JetonGuardUpstreamFailing",
 		advice: "start the service", repair: func(e *estate) {
 			server, listener := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})}, testkit.Listen(e.T, "127.0.0.1:8080")
 			e.Cleanup(func() { _ = server.Close() })
@@ -105,7 +110,8 @@ var unreachableEstates = []brokenEstate{
 			}
 		},
 		severity: finding.Warning, title: "shop/orders refuses calls: unknown_credential", state: finding.Refusing,
-		advice: "a new token", fades: true,
+		runbook: "give the caller a new token",
+		advice:  "a new token", fades: true,
 	},
 }
 

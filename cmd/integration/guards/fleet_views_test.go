@@ -38,6 +38,8 @@ type brokenEstate struct {
 	title    string
 	state    finding.State // of shop/orders
 	advice   string
+	runbook  string        // a part of the runbook's remedy
+	alert    string        // the alert for the same fault, if there is one
 	repair   func(*estate) // follows the advice; nil runs the printed command
 	fades    bool          // the finding outlasts the repair for a while
 	newCode  bool          // nodes without codes cannot report the finding
@@ -48,6 +50,7 @@ var brokenEstates = []brokenEstate{
 		name:     "the only guard is dead",
 		damage:   func(e *estate) { e.call("/", 200); e.entrance.kill(); time.Sleep(absentAfter) },
 		severity: finding.Critical, title: "shop/orders has no guard", state: finding.NoGuard,
+		runbook: "Start the guard", alert: "JetonServiceWithoutGuard",
 		advice: "start it", repair: (*estate).startGuard,
 	},
 	{
@@ -60,25 +63,29 @@ var brokenEstates = []brokenEstate{
 			testkit.WantIn(e.T, e.finding("has no guard"), "even if you have started a new one")
 		},
 		severity: finding.Critical, title: "shop/orders has no guard", state: finding.NoGuard,
+		runbook: "Start the guard", alert: "JetonServiceWithoutGuard",
 		advice: "start it", repair: func(e *estate) { e.startGuard(); e.forgetGuard() },
 	},
 	{
 		name:     "nothing enforces the rules",
 		damage:   func(e *estate) { e.entrance.Stop() },
 		severity: finding.Warning, title: "shop/orders has seen no request", state: finding.Unasked,
-		advice: "start 'jeton guard'", repair: (*estate).startGuard,
+		runbook: "Start [a guard]",
+		advice:  "start 'jeton guard'", repair: (*estate).startGuard,
 	},
 	{
 		name:     "the service is observed",
 		damage:   typing("service update shop/orders --observe"),
 		severity: finding.Warning, title: "shop/orders is only observed", state: finding.Observed,
-		advice: "enforce them",
+		runbook: "--mode enforce",
+		advice:  "enforce them",
 	},
 	{
 		name:     "all paths are public",
 		damage:   typing("service update shop/orders --public /"),
 		severity: finding.Warning, title: "shop/orders has only public paths", state: finding.Public,
-		advice: "jeton service update --public", repair: typing("service update shop/orders --public /healthz"),
+		runbook: "--public PATH",
+		advice:  "jeton service update --public", repair: typing("service update shop/orders --public /healthz"),
 	},
 	{
 		name: "a caller has no rule",
@@ -87,7 +94,8 @@ var brokenEstates = []brokenEstate{
 			e.call("/orders/7", 403)
 		},
 		severity: finding.Warning, title: "shop/orders refuses calls: no_rule", state: finding.Refusing,
-		advice: "jeton service callers shop/orders", repair: typing("service update shop/orders --rule 'web: accounts=shop/web paths=/orders/7'"), fades: true,
+		runbook: "add or extend a rule",
+		advice:  "jeton service callers shop/orders", repair: typing("service update shop/orders --rule 'web: accounts=shop/web paths=/orders/7'"), fades: true,
 	},
 	{
 		name: "a caller's token was revoked",
@@ -97,7 +105,8 @@ var brokenEstates = []brokenEstate{
 			e.call("/", 401)
 		},
 		severity: finding.Warning, title: "shop/orders refuses calls: unknown_credential", state: finding.Refusing,
-		advice: "a new token", repair: typing("token create shop/web/app"), fades: true,
+		runbook: "give the caller a new token",
+		advice:  "a new token", repair: typing("token create shop/web/app"), fades: true,
 	},
 	{
 		name: "a token has expired in use",
@@ -108,12 +117,14 @@ var brokenEstates = []brokenEstate{
 			e.call("/", 401)
 		},
 		severity: finding.Critical, title: "shop/web/short has expired", state: finding.Refusing,
+		runbook: "--expires 90d", alert: "JetonExpiredTokenInUse",
 		advice: "a new secret", fades: true,
 	},
 	{
 		name:     "a token expires soon",
 		damage:   (*estate).useTokenNearItsEnd,
 		severity: finding.Warning, title: "tokens expire soon", state: finding.Enforced,
+		runbook: "--expires 90d", alert: "JetonTokensExpire",
 		advice: "rotate", repair: typing("token rotate shop/web/short --expires 90d --grace 0"),
 	},
 	{
@@ -124,6 +135,7 @@ var brokenEstates = []brokenEstate{
 			time.Sleep(absentAfter)
 		},
 		severity: finding.Critical, title: "a lost guard may admit revoked callers", state: finding.Degraded,
+		runbook: "declare it dead", alert: "JetonServiceOnOutageTime",
 		advice: "reconnect it", repair: (*estate).forgetGuard,
 	},
 	{
@@ -132,12 +144,14 @@ var brokenEstates = []brokenEstate{
 			e.putMapping(`{"username":"*"}`)
 		},
 		severity: finding.Critical, title: "1 role mapping matches everybody", state: finding.Enforced,
-		advice: "require a group", repair: func(e *estate) { e.putMapping(`{"groups":"staff"}`) },
+		runbook: "Require a group",
+		advice:  "require a group", repair: func(e *estate) { e.putMapping(`{"groups":"staff"}`) },
 	},
 	{
 		name: "a node is down", nodes: 3,
 		damage:   func(e *estate) { e.cluster.Nodes[2].Stop(); time.Sleep(absentAfter) },
 		severity: finding.Critical, title: "node2 does not respond", state: finding.Enforced,
+		runbook: "start the node", alert: "JetonNodeDown",
 		advice: "start", repair: func(e *estate) { e.cluster.Nodes[2].RestartAtSameAddress() },
 	},
 }
@@ -159,6 +173,7 @@ func breakAndRepair(t *testing.T, estates []brokenEstate) {
 				broken.damage(e)
 				f := e.wantFirst(broken.severity, broken.title, broken.state)
 				testkit.WantIn(e.T, f.Remedy, broken.advice, f.Command)
+				e.followToRunbook(broken)
 				e.compareLimitedViews()
 				if !broken.newCode {
 					testkit.WantIn(e.T, e.codesThrough(commandtest.WithoutCodes), e.codes())
@@ -179,6 +194,21 @@ func breakAndRepair(t *testing.T, estates []brokenEstate) {
 				e.wantWell()
 			})
 		})
+	}
+}
+
+// followToRunbook checks that the text of jeton status and the alert lead to the same remedy.
+func (e *estate) followToRunbook(broken brokenEstate) {
+	e.Helper()
+	runbook := commandtest.RunbookOfFinding(e.T, e.Printed(0, "status"), broken.title)
+	if broken.runbook == "" || !strings.Contains(runbook, broken.runbook) {
+		e.Errorf("the runbook lacks the remedy %q:\n%s", broken.runbook, runbook)
+	}
+	if broken.alert != "" {
+		ofAlert, _ := commandtest.RunbookOfAlert(e.T, broken.alert)
+		testkit.WantIn(e.T, runbook, ofAlert)
+	} else if strings.Contains(runbook, "- Alert") {
+		e.Errorf("the runbook names an alert, but the estate does not:\n%s", runbook)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"jeton/cluster/peer"
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
@@ -43,6 +44,10 @@ func TestBothSidesNameTheSecondClusterThatALostDiskStarted(t *testing.T) {
 		w.logs(survivor, "a node of another cluster answers at a member's address")
 		w.measures(lost, otherClusterSeen, 1, 1)
 		w.measures(survivor, otherClusterSeen, 1, 1)
+		runbook, rule := commandtest.RunbookOfAlert(t, "JetonSecondCluster")
+		testkit.WantIn(t, rule, otherClusterSeen+" == 1", "severity: critical")
+		testkit.WantIn(t, commandtest.RunbookOfFinding(t, commandtest.Admin(t, lost.URL()).Must("status"), "there is a second cluster"), runbook, "recovery.md#a-second-cluster")
+		testkit.WantIn(t, commandtest.RunbookOfFinding(t, commandtest.Admin(t, survivor.URL()).Must("status"), "node0 does not respond"), "recovery.md#a-second-cluster")
 		for _, n := range w.Nodes[1:] {
 			if log := w.machine(n.Name).log.String(); strings.Contains(log, "expects one of its members") {
 				t.Errorf("%s takes itself for the second cluster:\n%s", n.Name, log)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
@@ -71,6 +72,10 @@ func (s *site) wantOnlyYellow(outlier *nodetest.Node) {
 	if story.Numbers(s.t, outlier)["jeton_state_differs"] != 1 {
 		s.t.Error("the gauge does not report the difference")
 	}
+	runbook, rule := commandtest.RunbookOfAlert(s.t, "JetonStateDiffers")
+	testkit.WantIn(s.t, rule, "jeton_state_differs == 1", "severity: critical")
+	status := commandtest.Admin(s.t, s.Leader().URL()).Must("status")
+	testkit.WantIn(s.t, commandtest.RunbookOfFinding(s.t, status, "the state of "+outlier.Name+" differs"), runbook, "damage.md#the-states-differ")
 	time.Sleep(10 * time.Second)
 	if s.log.Count("is damaged") > 0 {
 		s.t.Error("a node was declared damaged")

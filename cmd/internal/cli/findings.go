@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"jeton/internal/finding"
+	"jeton/internal/text/shell"
 )
 
 // Assess judges facts. The report has local times, and commands that reach the same cluster as this client.
@@ -26,11 +27,20 @@ func WriteFindings(w io.Writer, all finding.List) {
 				fmt.Fprintf(w, "    %s\n", Visible(line))
 			}
 		}
+		writeRunbook(w, "    ", f)
 	}
 	for i, f := range all.Of(finding.Notice) {
 		if i == 0 {
 			fmt.Fprintln(w)
 		}
 		fmt.Fprintf(w, "note: %s\n", Visible(f.Sentence()))
+		writeRunbook(w, "  ", f)
+	}
+}
+
+// writeRunbook prints a finding's code, as part of the command that explains it. A summary of findings has no code.
+func writeRunbook(w io.Writer, indent string, f finding.Finding) {
+	if f.Code != "" {
+		fmt.Fprintf(w, "%srunbook: %s\n", indent, Visible(shell.Command("jeton docs", f.Code)))
 	}
 }

@@ -21,6 +21,7 @@ var synonyms = map[string]string{
 	"join-token": "add create join", "inspect": "credential credentials", "start": "run serve server", "node": "cluster member members",
 	"token": "key keys apikey credential credentials", "service": "rule rules policy", "audit": "log logs events", "fleet": "guards proxies",
 	"settings": "config", "login": "signin auth", "whoami": "auth", "logout": "signout", "budget": "quota",
+	"docs": "doc documentation manual runbook runbooks",
 
 	"--output": "--format --json", "--expires": "--ttl --lifetime --expiry --expiration", "--role": "--roles", "--version": "-v",
 	"--listen": "--port", "--url": "--host --server", "--cacert": "--ca --insecure -k", "--user": "-u --username",

@@ -119,9 +119,9 @@ func checkBuiltInArgs(root *cobra.Command, words []string) {
 		case "completion": // cobra checks the arguments only of a command that can run
 			cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 		case "help":
-			cmd.Args = func(_ *cobra.Command, args []string) error {
+			cmd.Args = func(help *cobra.Command, args []string) error {
 				if _, _, err := root.Find(args); err != nil {
-					return UsageErrorf("there is no help for %q; 'jeton help' lists the commands", UnknownCommand(root, args[0]))
+					return UsageErrorf("there is no help for %q; 'jeton help' lists the commands, and 'jeton docs' the pages of the manual", UnknownCommand(help, args[0]))
 				}
 				return nil
 			}

@@ -41,8 +41,15 @@ func failureText(err error) string {
 	if set := exclusiveFlags.FindStringSubmatch(err.Error()); set != nil {
 		return "give only one of --" + strings.ReplaceAll(set[1], " ", " and --")
 	}
-	return err.Error() + systemAdvice(err) + nextStep(err)
+	text := err.Error() + systemAdvice(err) + nextStep(err)
+	if page := citedPage.FindString(text); page != "" && !strings.Contains(text, "jeton docs") {
+		text += "\nto read that page, run: jeton docs " + page
+	}
+	return text
 }
+
+// citedPage matches a page of the manual as messages name it.
+var citedPage = regexp.MustCompile(`\bdocs/[a-z]+/[a-z-]+\.md(#[\w-]+)?`)
 
 // missingArgument names the first argument of the usage line. No command needs more than one.
 func missingArgument(cmd *cobra.Command) string {

@@ -26,6 +26,7 @@ import (
 	"jeton/cmd/internal/cli/gateway"
 	"jeton/cmd/internal/cli/guard"
 	"jeton/cmd/internal/cli/identity"
+	"jeton/cmd/internal/cli/manual"
 	"jeton/cmd/internal/cli/proxy"
 	"jeton/cmd/internal/cli/record"
 	"jeton/cmd/internal/cli/server"
@@ -53,9 +54,18 @@ func Run(ctx context.Context, p *cli.Program, args []string) int {
 	case filetools.ResetPasswordTool:
 		root = filetools.ResetPasswordToolCommand(p)
 	default:
+		args = helpAsDocs(args)
 		root = rootFor(p, args[1:])
 	}
 	return p.Execute(ctx, root, args[1:])
+}
+
+// helpAsDocs turns 'jeton help runbooks' into 'jeton docs runbooks'. A command's name still means its help.
+func helpAsDocs(args []string) []string {
+	if len(args) == 3 && args[1] == "help" && builders()[args[2]] == nil && manual.IsTopic(args[2]) {
+		return []string{args[0], "docs", args[2]}
+	}
+	return args
 }
 
 // rootFor builds only the command that args begin with, because building all commands takes longer than
@@ -108,8 +118,7 @@ about an outage. To protect a service, see 'jeton service --help' and 'jeton gua
 
 To use your company's cluster, run 'jeton login --url URL' with the address of a node.
 
-The manual begins at docs/README.md, in a clone or an archive. The deb and rpm packages install it
-below /usr/share/doc/jeton.`,
+'jeton docs' prints the manual, including the pages that messages cite, such as docs/operate/disk.md.`,
 		Version: p.Version,
 	})
 	root.Flags().Bool("version", false, "print the version") // cobra's own would also take -v, which elsewhere means verbose
@@ -128,6 +137,7 @@ func builders() map[string]func(*cli.Program) *cobra.Command {
 		"dev": server.DevCommand, "init": server.InitCommand, "join-secret": server.JoinSecretCommand, "start": server.StartCommand,
 		"health": status.HealthCommand, "ready": status.ReadyCommand, "status": status.StatusCommand,
 		"login": tokens.LoginCommand, "logout": signin.LogoutCommand, "token": tokens.TokenCommand, "version": versionCommand,
+		"docs":           manual.Command,
 		"reset-password": filetools.ResetPasswordCommand,
 		"service-tokens": func(p *cli.Program) *cobra.Command { return filetools.ServiceTokensCommand(p, "service-tokens") },
 		"users":          func(p *cli.Program) *cobra.Command { return filetools.UsersCommand(p, "users") },
@@ -138,7 +148,7 @@ func builders() map[string]func(*cli.Program) *cobra.Command {
 
 // sections is the order of the help, which begins with what a new user needs.
 var sections = []struct{ title, commands string }{
-	{"Get started", "dev login whoami logout"},
+	{"Get started", "dev login whoami logout docs"},
 	{"Give programs an identity", "account token enroll trust issuer"},
 	{"Protect and call services", "service guard gateway proxy apply export"},
 	{"Give people access", "user role role-mapping budget"},

@@ -51,6 +51,8 @@ func StatusCommand(p *cli.Program) *cobra.Command {
 		Long: `Show the nodes, the cluster's health, what needs attention, and the tokens that expire
 within 30 days.
 
+Each finding ends with the command that prints its runbook, such as 'jeton docs no_leader'.
+
 The text has at most 60 lines. If more would be needed, similar findings are grouped,
 and long lists are replaced by a count. --all and -o json show every node and finding.
 

@@ -50,10 +50,19 @@ func TestTheTextFitsAScreenAndNamesEveryKindOfFinding(t *testing.T) {
 
 func TestTheMostUrgentFindingsGetTheRoom(t *testing.T) {
 	c := new(cli.Client)
-	testkit.WantIn(t, troubled(3, 8, 100, 0).shortText(c),
-		"800 critical problems", "cause?critical_007\n    repair it\n    and 99 more like this; list them with: jeton status --all\n",
-		"  warning: title warning_007, and 99 more like this; list them with: jeton status --all\n")
+	testkit.WantIn(t, troubled(3, 7, 100, 0).shortText(c),
+		"700 critical problems", "cause?critical_006\n    repair it\n    and 99 more like this; list them with: jeton status --all\n    runbook: jeton docs critical_006\n",
+		"  warning: title warning_006 (warning_006), and 99 more like this; list them with: jeton status --all\n")
 	testkit.WantIn(t, troubled(3, 45, 2, 0).shortText(c), "critical: title critical_044", "2 warning_044 (warning)")
+}
+
+func TestEveryFindingEndsWithTheCommandForItsRunbook(t *testing.T) {
+	s := troubled(3, 1, 1, 0)
+	s.Findings[1].Code = "from a node; rm x"
+	testkit.WantIn(t, s.shortText(new(cli.Client)),
+		"  critical: title critical_000\n    cause?critical_000\n    repair it\n    runbook: jeton docs critical_000\n",
+		"    runbook: jeton docs 'from a node; rm x'\n",
+		"note: cause?notice_000; repair it\n  runbook: jeton docs notice_000\n")
 }
 
 func TestAGroupOfTokensCountsThoseBeyondTheSample(t *testing.T) {
