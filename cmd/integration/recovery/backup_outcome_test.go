@@ -17,6 +17,7 @@ import (
 	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
 )
 
 func TestTheBackupOfANewerNodeIsSavedAndSentBack(t *testing.T) {
@@ -37,6 +38,19 @@ func TestAFailedSaveLeavesTheExistingFile(t *testing.T) {
 	if got := testkit.ReadFile(t, path); got != "yesterday's" {
 		t.Errorf("%q", got)
 	}
+}
+
+// The node waits for a leader longer than the command waits for the node.
+func TestASaveWithoutAMajorityNamesTheMissingVoters(t *testing.T) {
+	t.Parallel()
+	testkit.OnlyVirtual(t, "the command would wait for a real minute")
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 3)
+		c.Nodes[1].Stop()
+		c.Nodes[2].Stop()
+		admin := commandtest.Admin(t, c.Nodes[0].URL())
+		admin.Exits(exit.Failed, "jeton backup save "+filepath.Join(t.TempDir(), "b"), "no backup was saved", "2 of 3 voters are needed")
+	})
 }
 
 func TestAFileAboveTheLimitIsNeitherReadNorSent(t *testing.T) {

@@ -9,6 +9,8 @@ import (
 	"io"
 	"io/fs"
 	"iter"
+	"net"
+	"net/http"
 	"os"
 	"strconv"
 	"strings"
@@ -119,6 +121,9 @@ damaged backup is not kept.`,
 		}
 		download := func(to io.Writer) error {
 			written, err := c.API.SaveBackup(cli.Streaming(ctx), to, jetonclient.Secret(passphrase))
+			if written == 0 {
+				err = whySilent(ctx, c, err)
+			}
 			return c.ExplainedStream(err, written > 0)
 		}
 		if args[0] == "-" {
@@ -127,6 +132,20 @@ damaged backup is not kept.`,
 		return saveToFile(p, output, args[0], force, passphrase != "", download)
 	})
 	return cmd
+}
+
+// whySilent replaces a timeout by the reason why the node is not ready, if the node gives one. A node without a leader
+// waits longer for one than the command waits for the backup, so it looks frozen.
+func whySilent(ctx context.Context, c *cli.Client, err error) error {
+	if network, ok := errors.AsType[net.Error](err); !ok || !network.Timeout() {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	if why := c.API.Ready(ctx); cli.IsStatus(why, http.StatusServiceUnavailable) {
+		return why
+	}
+	return err
 }
 
 // savedBackup is the output of backup save -o json. The fields that backupInfo has too mean the same there.
