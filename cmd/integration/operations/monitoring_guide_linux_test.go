@@ -1,11 +1,14 @@
 package operations_test
 
 import (
+	"cmp"
 	"net/http"
+	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"jeton/internal/testing/story"
@@ -14,18 +17,22 @@ import (
 )
 
 // guideStep matches where the guide runs a block of commands, and that block.
-var guideStep = regexp.MustCompile("[Oo]n (every|one|every other) node[^\n]*\n\n```sh\n([^`]*)```")
+var guideStep = regexp.MustCompile("[Oo]n (one|every other) node[^\n]*\n\n```sh\n([^`]*)```")
 
 func TestFollowingTheMonitoringGuideLeavesNoWarning(t *testing.T) {
 	t.Parallel()
+	testkit.WantIn(t, testkit.ReadSection(t, "../../../docs/operate/monitoring.md", "Prometheus"), "node-credentials.md#add-a-file-user-to-every-node")
+	guide := testkit.ReadSection(t, "../../../docs/operate/node-credentials.md", "Add a file user to every node")
 	testkit.Virtual(t, func(t *testing.T) {
 		w, home := start(t, 3, nil), t.TempDir()
-		nodes, password := w.Running(), filepath.Join(home, "scrape.txt")
-		testkit.WriteFile(t, password, "the-scrape-password\n")
+		nodes := w.Running()
+		// node1 has no file users, and node2's file lacks a final newline.
+		testkit.WriteFile(t, story.ConfigOf(nodes[2], "users"), "# edited by hand")
+		owner := cmp.Or(os.Getuid(), 65534) // stands for the user jeton; only root can give a file away
 		run := func(n *nodetest.Node, line string) {
-			line = strings.NewReplacer("/etc/jeton", story.ConfigOf(n, ""), "scrape.txt", password).Replace(line)
+			line = strings.NewReplacer("/etc/jeton", story.ConfigOf(n, ""), "-o jeton", "-o "+strconv.Itoa(owner)).Replace(line)
 			if args, isJeton := strings.CutPrefix(line, "jeton "); isJeton {
-				w.command(n, "", strings.Fields(args)...)
+				w.command(n, strings.Repeat("the-scrape-password\n", 2), strings.Fields(args)...)
 				return
 			}
 			shell := exec.Command("sh", "-c", line)
@@ -34,8 +41,8 @@ func TestFollowingTheMonitoringGuideLeavesNoWarning(t *testing.T) {
 				t.Fatalf("%s: %v: %s", line, err, output)
 			}
 		}
-		targets := map[string][]*nodetest.Node{"every": nodes, "one": nodes[:1], "every other": nodes[1:]}
-		for _, step := range guideStep.FindAllStringSubmatch(testkit.ReadFile(t, "../../../docs/operate/monitoring.md"), -1) {
+		targets := map[string][]*nodetest.Node{"one": nodes[:1], "every other": nodes[1:]}
+		for _, step := range guideStep.FindAllStringSubmatch(guide, -1) {
 			for _, n := range targets[step[1]] {
 				for line := range strings.Lines(step[2]) {
 					run(n, line)
@@ -48,6 +55,10 @@ func TestFollowingTheMonitoringGuideLeavesNoWarning(t *testing.T) {
 			}, "jeton_damaged 0")
 		}
 		w.prints(nodes[0], "status -o json", `"attention": []`, `"complete": true, "differing": 0, "partial": 0`)
+		var created syscall.Stat_t
+		if err := syscall.Stat(story.ConfigOf(nodes[1], "users"), &created); err != nil || int(created.Uid) != owner || created.Mode&0o777 != 0o600 {
+			t.Errorf("the new file has the owner %d and the mode %o: %v", created.Uid, created.Mode, err)
+		}
 
 		run(nodes[1], "jeton users passwd prometheus -p a-different-password")
 		w.prints(nodes[0], "status", "needs attention", "[prometheus] differ: one version is on node0 and node2, another on node1", "salt")
