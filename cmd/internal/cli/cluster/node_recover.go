@@ -31,8 +31,9 @@ func nodeRecoverCommand(p *cli.Program) *cobra.Command {
 		Use:   "recover",
 		Short: "Make a new cluster from one node's disk after the majority is lost for good",
 		Long: `Make a new cluster from the path.data of one surviving node, after the majority of
-the voters is lost for good. Save a backup first, if a node still serves. Then stop all
-nodes.
+the voters is lost for good. All nodes must be stopped, but stopping a node can lose a
+state that is only in memory. So follow the steps in
+docs/operate/recovery.md#recover-from-a-lost-majority.
 
 Without --confirm, the command prints what the disk contains, and checks room and
 permissions. Run it on every surviving node, and choose the one with the highest last
