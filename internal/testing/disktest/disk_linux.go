@@ -76,6 +76,15 @@ func XFS(t testing.TB) Disk {
 	return mount(t, 300<<20, "loop", "mkfs.xfs")
 }
 
+// Tmpfs creates the directory dir, and mounts a tmpfs of that size there.
+func Tmpfs(t testing.TB, dir string, size int64) Disk {
+	t.Helper()
+	must(t, os.Mkdir(dir, 0o700))
+	runOrSkip(t, "mount", "-t", "tmpfs", "-o", fmt.Sprintf("size=%d,mode=0700", size), "tmpfs", dir)
+	t.Cleanup(func() { must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
+	return Disk{Dir: dir}
+}
+
 func mount(t testing.TB, size int64, options string, mkfs ...string) Disk {
 	t.Helper()
 	image := filepath.Join(t.TempDir(), "image")
