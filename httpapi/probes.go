@@ -11,7 +11,6 @@ import (
 
 	"jeton/admin"
 	"jeton/internal/clustersettings"
-	"jeton/internal/integrity"
 	"jeton/security"
 )
 
@@ -55,6 +54,9 @@ func (s *server) ready(ctx context.Context, r *request) (answer, error) {
 	return r.probe("readyz", checks...), nil
 }
 
+// lostMajority is the one procedure for a cluster without a leader.
+const lostMajority = "docs/operate/recovery.md#recover-from-a-lost-majority"
+
 // whyNoLeader explains why there is no leader, as far as this node sees, and what to do.
 func whyNoLeader(r admin.VoterStatus) string {
 	switch {
@@ -65,14 +67,14 @@ func whyNoLeader(r admin.VoterStatus) string {
 			r.Answering(), r.Voters, r.Needed())
 	case len(r.WithoutData) > 0:
 		return fmt.Sprintf("no leader: the data of %s is damaged or empty; %d of %d voters are needed, but only %d can be reached: start every voter that is stopped, and see %s",
-			listed(r.WithoutData), r.Needed(), r.Voters, r.Answering(), integrity.Runbook)
+			listed(r.WithoutData), r.Needed(), r.Voters, r.Answering(), lostMajority)
 	}
 	verb := "does"
 	if len(r.Unreachable) > 1 {
 		verb = "do"
 	}
-	return fmt.Sprintf("no leader: %s %s not answer this node; %d of %d voters are needed, but only %d can be reached: start the missing ones, or fix the network; if their addresses have changed, set discovery.seed_hosts to the new ones and restart this node; only if their disks are lost for good, recover the cluster from a remaining node with `jeton node recover` (docs/operate/recovery.md, \"Recover from a lost majority\"); but if `jeton node list` at another node does not show this one, it was removed: delete its path.data instead",
-		listed(r.Unreachable), verb, r.Needed(), r.Voters, r.Answering())
+	return fmt.Sprintf("no leader: %s %s not answer this node; %d of %d voters are needed, but only %d can be reached: start the missing ones, or fix the network; if their addresses have changed, set discovery.seed_hosts to the new ones and restart this node; only if their disks are lost for good, use `jeton node recover`; before you stop any node, read %s; but if the other nodes still accept your tokens, and `jeton node list` there does not show this node, it was removed: delete its path.data instead",
+		listed(r.Unreachable), verb, r.Needed(), r.Voters, r.Answering(), lostMajority)
 }
 
 // listed joins names; of more than ten it shows the first ones.

@@ -15,7 +15,7 @@ func TestReadyzNamesTheMissingVoters(t *testing.T) {
 		says  []string
 		not   string
 	}{
-		"a lost majority":      {admin.VoterStatus{Voters: 3, Unreachable: []string{"node1", "node2"}}, []string{"node1, node2 do not answer", "2 of 3 voters are needed, but only 1 can be reached", "start the missing ones", "`jeton node recover`"}, "readyz"},
+		"a lost majority":      {admin.VoterStatus{Voters: 3, Unreachable: []string{"node1", "node2"}}, []string{"node1, node2 do not answer", "2 of 3 voters are needed, but only 1 can be reached", "start the missing ones", "`jeton node recover`", lostMajority}, "readyz"},
 		"one of two":           {admin.VoterStatus{Voters: 2, Unreachable: []string{"node1"}}, []string{"node1 does not answer", "2 of 2 voters"}, "readyz"},
 		"everybody answers":    {admin.VoterStatus{Voters: 3}, []string{"3 of 3 voters answer and 2 are needed", "again in a moment"}, "recover"},
 		"while it is starting": {admin.VoterStatus{}, []string{"starting"}, "recover"},

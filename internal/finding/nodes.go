@@ -86,7 +86,7 @@ func (a *assessment) fromProblem(p problem.Problem) Finding {
 	f := Finding{Code: p.Code, Node: p.Node, Severity: p.Severity, Title: p.Title, Cause: p.Cause, Remedy: p.Remedy}
 	switch {
 	case p.Is(problem.NoLeader):
-		f.Remedy = "start or reconnect the missing voters; until then, the tokens are not shown, nor trusts, services and budgets"
+		f.Remedy = "start or reconnect the missing voters, or make room on full disks; until then, the tokens are not shown, nor trusts, services and budgets"
 	case p.Is(problem.VoterMissing):
 		f.Remedy, f.Command = "add a node, which joins with a token from", a.Command("jeton node join-token", "")
 	case p.Is(problem.ClockLeap):

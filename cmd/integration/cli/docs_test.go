@@ -76,10 +76,11 @@ func TestAFindingWithTwoCausesHasBothRunbooks(t *testing.T) {
 func TestEveryLinkOfTheRunbooksCanBeFollowed(t *testing.T) {
 	t.Parallel()
 	at := commandtest.NewTerminal(t)
-	for _, link := range regexp.MustCompile(`\]\(([^)]+)\)`).FindAllStringSubmatch(at.Must("docs", "runbooks"), -1) {
+	runbooks := at.Must("docs", "runbooks") + at.Must("docs", "recover-from-a-lost-majority")
+	for _, link := range regexp.MustCompile(`\]\(([^)]+)\)`).FindAllStringSubmatch(runbooks, -1) {
 		target := link[1]
 		if strings.HasPrefix(target, "#") {
-			t.Errorf("a shell takes %s for a comment; write runbooks.md before it", target)
+			t.Errorf("a shell takes %s for a comment; write the page's name before it", target)
 		}
 		if got, want := at.Jeton("docs", target), at.Jeton("docs", path.Join("docs/operate", target)); got.Code != exit.OK || got.Stdout != want.Stdout {
 			t.Errorf("jeton docs %s: %s", target, got.Stderr)

@@ -16,10 +16,13 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/disktest"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
+
+const procedureLink = "recovery.md#recover-from-a-lost-majority"
 
 // These stories type the commands of "Recover from a lost majority", and decide as its prose says.
 
@@ -147,10 +150,13 @@ func TestALostMajorityOfTwoMachinesIsReplaced(t *testing.T) {
 	testkit.Eventually(t, "the break-glass user to get a 503", func() bool {
 		return strings.Contains(o.shell(node0, "jeton status").Stderr, "HTTP 503")
 	})
+	testkit.WantIn(t, o.shell(node0, "jeton status").Stderr, "run: jeton docs docs/operate/"+procedureLink)
 
 	o.run(node0, createFileUser)
 	o.awaitStatus(node0, "the cluster has no leader", "node1 does not respond", "node2 does not respond")
 	o.wantShown(node0, showStatus)
+	runbook, _ := commandtest.RunbookOfAlert(t, "JetonNoLeader")
+	testkit.WantIn(t, commandtest.RunbookOfFinding(t, o.run(node0, showStatus), "the cluster has no leader"), runbook, procedureLink)
 	o.run(node0, startStopped)
 	o.run(node0, showDisk)
 	o.run(node0, checkMemory)
