@@ -119,7 +119,7 @@ func (c *console) createAccount(r *request) (done, error) {
 	}
 	there, err := c.Security.ServiceAccounts(r.Context(), r.who, namespace, service, []string{security.BuiltIn, security.UserManaged})
 	if err == nil && namespace != "" && service != "" && len(there) > 0 {
-		err = exists("service account", principal)
+		err = inField("account", exists("service account", principal))
 	}
 	if err != nil {
 		return done{}, err
@@ -129,7 +129,7 @@ func (c *console) createAccount(r *request) (done, error) {
 		err = replaced("service account", principal)
 	}
 	if errors.Is(err, errcode.LeftoverTokens) {
-		err = invalid("a deleted service account [" + principal + "] has leftover tokens. To finish its deletion, run `" + remedy.FinishDeletion(principal).String() + "`. Then send this form again")
+		err = inField("account", invalid("a deleted service account ["+principal+"] has leftover tokens. To finish its deletion, run `"+remedy.FinishDeletion(principal).String()+"`. Then send this form again"))
 	}
 	return done{next: accountEditor.link(principal), notice: "Service account " + principal + " was created. Give it a token or a trust."}, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"jeton/internal/text/timevalue"
 	"jeton/security"
+	"jeton/security/account"
 	"jeton/security/audit"
 )
 
@@ -31,7 +32,6 @@ const maxAuditEvents = 5000
 
 type auditData struct {
 	Rows     []auditRow
-	Filter   form
 	Classes  []auditClass
 	Searched []string // the nodes that have contributed
 	Problems []string // about the others
@@ -47,10 +47,9 @@ func (c *console) audit(r *request) (view, error) {
 		r.Form.Set("show", "all")
 	}
 	data := auditData{Classes: auditClasses, pager: pagerOf(r, "audit", "about", "name", "action", "called", "request", "since", "until")}
-	data.Filter = form{Again: true, values: r.Form}
 	q, err := auditQuery(r)
 	if err != nil {
-		return view{}, err
+		return data.withBadFilter(r, err)
 	}
 	// A batch takes one row, so a full page may need far more events than it has rows.
 	var found security.AuditResult
@@ -62,6 +61,9 @@ func (c *console) audit(r *request) (view, error) {
 		if len(batches) >= wanted || !found.More || q.Limit == maxAuditEvents {
 			break
 		}
+	}
+	if as[*security.ArgumentError](err) != nil {
+		return data.withBadFilter(r, err)
 	}
 	for _, n := range found.Nodes {
 		if n.Status == security.AuditSearched || n.Status == security.AuditPartial {
@@ -90,6 +92,15 @@ func (c *console) audit(r *request) (view, error) {
 		data.Rows[len(data.Rows)-1].Batch.Partial = true
 	}
 	return view{"audit", "Audit", data}, err
+}
+
+// withBadFilter returns the page without events, so that the filter can be corrected.
+func (d auditData) withBadFilter(r *request, err error) (view, error) {
+	if !r.may(account.ActionGetAuditEvents) {
+		return view{}, err
+	}
+	r.badFilter = err
+	return view{"audit", "Audit", d}, nil
 }
 
 // A batch is at least minBatch changes by one caller from one address, as from `jeton apply`. No pause between
@@ -172,7 +183,7 @@ func (r *request) pastTime(field, label string) (time.Time, error) {
 	}
 	t, err := timevalue.ReadPast(text, r.now.UTC())
 	if err != nil {
-		return time.Time{}, invalid("the field " + label + " " + err.Error() + ". A time without a zone is in UTC")
+		return time.Time{}, inField(field, invalid("the field "+label+" "+err.Error()+". A time without a zone is in UTC"))
 	}
 	return t, nil
 }

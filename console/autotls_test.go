@@ -18,7 +18,7 @@ func TestAnAdministratorSetsAutomaticTLSAndATeamKeepsIt(t *testing.T) {
 		s.ann.expect(400, "begins with https")(save(s.ann, "tls=auto"))
 		s.ann.expect(200, "--listen 0.0.0.0:443 --tls auto")(save(s.ann, "tls=auto", "url=https://orders.example"))
 		s.ann.expect(200, "--listen 0.0.0.0:8443 --tls auto")(save(s.ann, "url=https://orders.example:8443/v1"))
-		for _, part := range []string{"<dt>TLS</dt><dd>auto", `name="tls" value="auto" disabled`, "jeton service cert shop/orders &gt; root.crt"} {
+		for _, part := range []string{"<dt>TLS</dt><dd>auto", `<select name="tls" disabled>`, "jeton service cert shop/orders &gt; root.crt"} {
 			s.kim.expect(200, part)(s.kim.open(ordersPage))
 		}
 

@@ -9,6 +9,7 @@ package console
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
 	"errors"
 	"io"
@@ -222,6 +223,8 @@ type request struct {
 	now     time.Time // when the request began
 	roles   []string  // that the caller can choose from, sorted; see loadRoles
 	pending string    // the warnings about its revocations and about file tokens, if any
+	// badFilter is the error of a list's filter. The page is complete, and shows the filter with the error.
+	badFilter error
 
 	namesakes namesakes
 }
@@ -287,8 +290,9 @@ func (c *console) carryOut(r *request, rt *route) (done, error) {
 func (c *console) write(w http.ResponseWriter, r *request, rt *route, v view, err error) {
 	l := layout{Title: v.title, Data: v.data, Who: &r.who, CSRF: csrfOf(r.session), Static: staticPath, Notice: takeNotice(w, r.Request) + r.pending, c: c, r: r, route: rt}
 	status := http.StatusOK
-	if err != nil {
+	if err = cmp.Or(err, r.badFilter); err != nil {
 		status, l.Error = c.explain(r.Context(), err)
+		l.refused = refused(rt.name, r.PostForm, err, status, l.Error)
 		if v.template == "" {
 			v.template, l.Title = "error", http.StatusText(status)
 			if errors.Is(err, security.ErrOutcomeUnknown) {
@@ -302,7 +306,13 @@ func (c *console) write(w http.ResponseWriter, r *request, rt *route, v view, er
 func (c *console) render(w http.ResponseWriter, status int, name string, l layout) {
 	var page bytes.Buffer
 	err := c.pages[name]().Execute(&page, l)
-	if err == nil && l.r != nil && l.r.namesakes.late {
+	again := l.r != nil && l.r.namesakes.late
+	if l.refused != nil {
+		if rest := l.refused.place(); len(l.refused.placed) > 0 {
+			l.Error, again = rest, true
+		}
+	}
+	if err == nil && again {
 		page.Reset()
 		err = c.pages[name]().Execute(&page, l)
 	}

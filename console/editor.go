@@ -126,7 +126,7 @@ func (e *editor) create(c *console, r *request) (done, error) {
 	}
 	d, err := e.save(security.IfAbsent(r.Context()), c, r, settings, "created")
 	if errors.Is(err, security.ErrPreconditionFailed) {
-		err = exists(e.Noun(), e.nameIn(r).String())
+		err = inField(e.Name, exists(e.Noun(), e.nameIn(r).String()))
 	}
 	return d, err
 }

@@ -19,7 +19,11 @@ func (c *console) explainForm(r *request) (view, error) {
 }
 
 func (c *console) explainJWT(r *request) (done, error) {
-	return c.explained(r, token.Pasted(r.text("jwt")), r.text("account"))
+	d, err := c.explained(r, token.Pasted(r.text("jwt")), r.text("account"))
+	if as[*security.ArgumentError](err) != nil {
+		err = inField("jwt", err)
+	}
+	return d, err
 }
 
 func (c *console) explained(r *request, jwt token.Secret, principal string) (done, error) {

@@ -47,6 +47,29 @@ func (f field) Note() string {
 	return strings.ReplaceAll(f.Help, "`", "")
 }
 
+// Options returns what a select offers for the field, or nil if its value is typed.
+func (f field) Options() []resource.Option {
+	if f.Choices == nil {
+		return f.Menu
+	}
+	var options []resource.Option
+	if !f.Required && f.Default == "" {
+		options = append(options, resource.Option{Title: "None"})
+	}
+	for _, value := range f.Choices {
+		options = append(options, resource.Option{Value: value, Title: value})
+	}
+	return options
+}
+
+// Marks is form.Marks for the field. A locked field cannot take the focus, so its mistakes stay at the top.
+func (f field) Marks(row int) template.HTMLAttr {
+	if f.Locked() {
+		return ""
+	}
+	return f.Form.MarksAt(f.Name(), row)
+}
+
 func capital(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 
 // Control names the field's type for templates.
@@ -112,14 +135,14 @@ func (f field) read(r *request, body resource.Body) error {
 		case json.Valid([]byte(text)):
 			body[f.Key] = json.RawMessage(text)
 		case strings.Contains(text, "{"):
-			return invalid("[" + f.Key + "] must be a JSON object, but " + strictjson.FindMistake(text).Error())
+			return inField(name, invalid("["+f.Key+"] must be a JSON object, but "+strictjson.FindMistake(text).Error()))
 		default:
 			resource.Set(body, f.Key, text) // CheckForm says what the value must look like
 		}
 	case resource.Claims:
 		claims, err := parseClaims(r.text(name), resource.Value[map[string]string](body, f.Key))
 		resource.Set(body, f.Key, claims)
-		return err
+		return inField(name, err)
 	case resource.Bool:
 		resource.Set(body, f.Key, r.ticked(name))
 	case resource.Names, resource.Limit:

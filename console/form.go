@@ -15,17 +15,49 @@ import (
 
 // form has the values of a form's fields: those of a record, or what was entered if the form was refused.
 type form struct {
-	Again  bool // it was refused
-	values url.Values
-	ofTeam bool // the caller may save it only through a delegation
+	Again   bool // it was refused
+	values  url.Values
+	ofTeam  bool // the caller may save it only through a delegation
+	refused *refusedForm
 }
 
 // Form returns the named form, with the stored values if it edits a record.
 func (l layout) Form(name string, stored ...url.Values) form {
-	if l.Error != "" && l.route.name == name {
-		return form{Again: true, values: l.r.PostForm}
+	if l.refused != nil && l.refused.name == name {
+		return form{Again: true, values: l.refused.values, refused: l.refused}
 	}
 	return form{values: append(stored, nil)[0]}
+}
+
+// Query is Form for a form that changes nothing. It keeps what was entered beside its result.
+func (l layout) Query(name string) form {
+	if l.route.name != name {
+		return form{}
+	}
+	return form{Again: true, values: l.r.Form, refused: l.refused}
+}
+
+// SearchForm returns the form that searches the page's list.
+func (l layout) SearchForm() form {
+	if !l.route.search {
+		return form{}
+	}
+	return l.Form(l.route.name)
+}
+
+// Refused reports whether the page shows a form that was refused.
+func (l layout) Refused() bool { return l.refused != nil }
+
+// Conflict reports whether the form was refused because somebody else has changed what it edits.
+func (f form) Conflict() bool { return f.refused != nil && f.refused.conflict }
+
+// Shown returns the value of the field shown. A refused form gets the present version only together with the news of
+// a conflict. Otherwise, correcting a mistake could overwrite a change that the user has not seen.
+func (f form) Shown(present string) template.HTML {
+	if f.Again && !f.Conflict() && f.values.Get("shown") != "" {
+		return f.Text("shown")
+	}
+	return escaped(present)
 }
 
 // Text returns the value of a field.

@@ -25,9 +25,10 @@ type layout struct {
 	Error  string
 	Static string // path of the script and the style
 
-	c     *console
-	r     *request
-	route *route
+	c       *console
+	r       *request
+	route   *route
+	refused *refusedForm // nil unless Error is about a form
 }
 
 // tabs groups the pages. The second group also gets those that are not listed, such as a new kind of record.

@@ -34,7 +34,7 @@ func (c *console) findLeak(r *request) (done, error) {
 	value := token.Pasted(r.text("value"))
 	f, err := c.Security.InspectValue(r.Context(), r.who, value)
 	if err != nil {
-		return done{}, err
+		return done{}, inField("value", err)
 	}
 	return c.showFinding(r, f, value), nil
 }

@@ -81,12 +81,13 @@ func (l *login) commandPage(w http.ResponseWriter, r *http.Request) {
 		l.fail(w, r, "", err)
 		return
 	}
-	l.showForm(w, http.StatusOK, cmd, "", "")
+	l.showForm(w, http.StatusOK, cmd, "", layout{})
 }
 
-func (l *login) showForm(w http.ResponseWriter, status int, cmd command, username, problem string) {
-	data := signInData{Next: cmd.page(), Username: username, Provider: l.providerLink(cmd.values())}
-	l.show(w, status, "login", layout{Title: "Sign in to the command line", Error: problem, Data: data})
+func (l *login) showForm(w http.ResponseWriter, status int, cmd command, username string, page layout) {
+	page.Title = "Sign in to the command line"
+	page.Data = signInData{Next: cmd.page(), Username: username, Provider: l.providerLink(cmd.values())}
+	l.show(w, status, "login", page)
 }
 
 // signInLocally gives the command a code for a local user.
@@ -98,8 +99,8 @@ func (l *login) signInLocally(w http.ResponseWriter, r *http.Request) {
 	}
 	code, err := l.codeOfUser(r, cmd)
 	if err != nil {
-		status, text := l.explainSignIn(r, err)
-		l.showForm(w, status, cmd, r.PostFormValue("username"), text)
+		status, page := l.refuseSignIn(r, err)
+		l.showForm(w, status, cmd, r.PostFormValue("username"), page)
 		return
 	}
 	l.handOver(w, cmd, code)

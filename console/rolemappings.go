@@ -42,13 +42,13 @@ func readAudience(r *request, body resource.Body) error {
 	rules, err := rolemapping.Audience{Groups: lines("groups"), Usernames: lines("usernames"), Claims: lines("claims")}.Rules()
 	switch {
 	case err != nil:
-		return invalid(err.Error() + ". Nothing was changed")
+		return inField("claims", invalid(err.Error()+". Nothing was changed"))
 	case rules == nil && r.text("rules") == "" && r.may(account.ActionPutRoleMapping): // Put refuses other callers
-		return invalid("a role mapping needs a group, a username, a claim or rules in JSON. Nothing was changed")
+		return inField("groups", invalid("a role mapping needs a group, a username, a claim or rules in JSON. Nothing was changed"))
 	case rules == nil:
 		return field{Field: resource.Field{Key: "rules", Type: resource.Object}}.read(r, body)
 	case r.text("rules") != "":
-		return invalid("rules in JSON cannot be combined with groups, usernames or claims. Nothing was changed. Clear one or the other")
+		return inField("rules", invalid("rules in JSON cannot be combined with groups, usernames or claims. Nothing was changed. Clear one or the other"))
 	case !rolemapping.SameRules(body["rules"], rules): // a different spelling would be a change for jeton apply
 		body["rules"] = rules
 	}

@@ -36,20 +36,22 @@ const maxOfferedRoles = 100
 type rolePicker struct {
 	Roles, BuiltIn []roleChoice
 	TooMany        bool // the list has only the held roles, and other roles are typed
-	Typed          template.HTML
+	Form           form
 }
 
 type roleChoice struct {
 	Name, Note string
 	Ticked     bool
+	Marks      template.HTMLAttr // the first box stands for all
 }
 
 // RolePicker returns the list for a form about a user or an account that has the roles held.
 // principal is the account, if it exists already.
 func (l layout) RolePicker(f form, principal string, held []string) (p rolePicker) {
 	offered := l.r.roles
+	p.Form = f
 	if len(offered) > maxOfferedRoles {
-		offered, p.TooMany, p.Typed = nil, true, f.Text("more_roles")
+		offered, p.TooMany = nil, true
 	}
 	for _, name := range sorted(slices.Concat(offered, held)) {
 		choice := roleChoice{Name: name, Ticked: slices.Contains(held, name)}
@@ -72,6 +74,11 @@ func (l layout) RolePicker(f form, principal string, held []string) (p rolePicke
 			p.Roles = append(p.Roles, choice)
 		}
 	}
+	if p.Roles != nil {
+		p.Roles[0].Marks = f.Marks("roles")
+	} else if p.BuiltIn != nil {
+		p.BuiltIn[0].Marks = f.Marks("roles")
+	}
 	return p
 }
 
@@ -82,7 +89,7 @@ func sorted(names []string) []string {
 // enteredRoles returns the roles that were ticked or typed.
 func (r *request) enteredRoles() ([]string, error) {
 	typed, err := parseNames(r.text("more_roles"))
-	return sorted(slices.Concat(r.PostForm["roles"], typed)), cmp.Or(r.refuseTokens("more_roles"), err)
+	return sorted(slices.Concat(r.PostForm["roles"], typed)), cmp.Or(r.refuseTokens("more_roles"), inField("more_roles", err))
 }
 
 // chosenRoles returns the entered roles. Each must exist or be held already, so that a role that was
@@ -94,7 +101,11 @@ func (c *console) chosenRoles(r *request, held []string) ([]string, error) {
 	}
 	for _, name := range chosen {
 		if !r.knowsRole(name) && !slices.Contains(held, name) {
-			return nil, invalid("there is no role [" + name + "] that you may grant. Nothing was changed. Choose from the list of roles")
+			field := "more_roles"
+			if slices.Contains(r.PostForm["roles"], name) {
+				field = "roles"
+			}
+			return nil, inField(field, invalid("there is no role ["+name+"] that you may grant. Nothing was changed. Choose from the list of roles"))
 		}
 	}
 	return chosen, nil
@@ -133,6 +144,9 @@ func (l layout) LimitPicker(f form, ofAccount, limit []string) (choices []roleCh
 			choice.Note = "the account lacks it"
 		}
 		choices = append(choices, choice)
+	}
+	if choices != nil {
+		choices[0].Marks = f.Marks("roles")
 	}
 	return choices
 }

@@ -173,6 +173,8 @@ func (c *console) role(r *request) (view, error) {
 
 func roleLink(name string) string { return root + "role?" + url.Values{"role": {name}}.Encode() }
 
+var errIncompleteRow = invalid("each row needs an application and its privileges, such as inventory and read. Nothing was changed")
+
 // enteredRole returns the descriptor with the form's fields. It keeps all that the form does not show.
 func (r *request) enteredRole(d account.Descriptor) (_ account.Descriptor, err error) {
 	list := func(field string, row int, stored []string) []string {
@@ -181,7 +183,7 @@ func (r *request) enteredRole(d account.Descriptor) (_ account.Descriptor, err e
 			return stored
 		}
 		names, fault := parseNames(text)
-		err = cmp.Or(err, fault)
+		err = cmp.Or(err, inRow(field, row, fault))
 		return names
 	}
 	d.Description = r.edited("description", d.Description)
@@ -199,8 +201,10 @@ func (r *request) enteredRole(d account.Descriptor) (_ account.Descriptor, err e
 		switch {
 		case a.Application == "" && (row < len(stored) || len(a.Privileges) == 0):
 			continue
-		case a.Application == "" || len(a.Privileges) == 0:
-			return d, cmp.Or(err, invalid("each row needs an application and its privileges, such as inventory and read. Nothing was changed"))
+		case a.Application == "":
+			return d, cmp.Or(err, inRow("application", row, errIncompleteRow))
+		case len(a.Privileges) == 0:
+			return d, cmp.Or(err, inRow("privileges", row, errIncompleteRow))
 		case len(a.Resources) == 0:
 			a.Resources = []string{"*"}
 		}
@@ -209,7 +213,7 @@ func (r *request) enteredRole(d account.Descriptor) (_ account.Descriptor, err e
 	delegation, _ := d.Delegation()
 	delegation = account.Delegation{Names: list("manage", 0, delegation.Names), Roles: list("grant", 0, delegation.Roles)}
 	if len(delegation.Names) == 0 && len(delegation.Roles) > 0 {
-		return d, cmp.Or(err, invalid("name the accounts that the role manages, or remove the roles that it may grant. Nothing was changed"))
+		return d, cmp.Or(err, inField("manage", invalid("name the accounts that the role manages, or remove the roles that it may grant. Nothing was changed")))
 	}
 	d.Global = withDelegation(d.Global, delegation)
 	return d, cmp.Or(r.refuseTokens("description", "cluster", "application", "privileges", "resources", "manage", "grant"), err)
@@ -239,7 +243,7 @@ func (c *console) createRole(r *request) (done, error) {
 	}
 	there, err := c.Security.Roles(r.Context(), r.who, []string{name})
 	if err == nil && len(there) > 0 {
-		err = exists("role", name)
+		err = inField("role", exists("role", name))
 	}
 	if err != nil {
 		return done{}, err

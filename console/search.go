@@ -14,7 +14,7 @@ import (
 func (c *console) search(r *request, list handler) (done, error) {
 	for _, field := range textParameters {
 		if d, recognised, err := c.recognise(r, r.text(field)); recognised || err != nil {
-			return d, err
+			return d, inField(field, err)
 		}
 	}
 	v, err := list(c, r)

@@ -103,7 +103,6 @@ type servicePage struct {
 	Refused     []refusedAccount
 	MoreRefused bool
 
-	Question    form
 	Explanation *service.Explanation
 }
 
@@ -192,11 +191,20 @@ func inBackground[T any](ask func() (T, error)) (await func() (T, error)) {
 func (c *console) explainRequest(r *request) (done, error) {
 	data, err := c.servicePage(r)
 	people, malformed := parseNames(r.text("people"))
-	if err = cmp.Or(err, r.refuseTokens("account", "people"), malformed); err != nil {
+	if err = cmp.Or(err, r.refuseTokens("account", "people"), inField("people", malformed)); err != nil {
 		return done{}, err
 	}
 	question := service.Question{Account: r.text("account"), People: people, Method: strings.ToUpper(r.text("method")), Path: r.text("path")}
 	e, err := c.Security.ExplainService(r.Context(), r.who, data.Record.Name, question)
-	data.Question, data.Explanation = form{Again: true, values: r.PostForm}, &e
+	data.Explanation = &e
 	return done{view: view{"service", data.Record.Name, data}}, err
+}
+
+// Methods returns the methods that a request can be explained for.
+func (p servicePage) Methods() []string {
+	var inRules []string
+	for _, rule := range p.Settings.Allow {
+		inRules = append(inRules, rule.Methods...)
+	}
+	return methodsWith(inRules)
 }

@@ -58,7 +58,7 @@ func (p *person) editForm() []string {
 	_, page := p.open(ordersPage)
 	_, page, _ = strings.Cut(page, `action="/_console/change-service"`)
 	page, _, _ = strings.Cut(page, "</form>")
-	return fieldsOf(regexp.MustCompile(`<input[^>]* disabled[^>]*>`).ReplaceAllString(page, ""))
+	return fieldsOf(regexp.MustCompile(`<(input|select)[^>]* disabled[^>]*>`).ReplaceAllString(page, ""))
 }
 
 // rules returns the fields of rows, each of which is NAME|ACCOUNTS|ROLES|METHODS|PATHS.

@@ -110,8 +110,8 @@ func (r *request) checkForm() error {
 // everybody who lists the object would see it.
 func (r *request) refuseTokens(fields ...string) error {
 	for _, field := range fields {
-		if slices.ContainsFunc(r.PostForm[field], hasToken) {
-			return tokenIn(field)
+		if row := slices.IndexFunc(r.PostForm[field], hasToken); row >= 0 {
+			return inRow(field, row, tokenIn(field))
 		}
 	}
 	return nil
@@ -148,8 +148,20 @@ func (c *console) signIn(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, next, http.StatusSeeOther)
 		return
 	}
-	status, text := c.explainSignIn(r, err)
-	c.render(w, status, "sign-in", layout{Title: "Sign in", Error: text, Static: staticPath, Data: c.signInData(next, r.PostFormValue("username"))})
+	status, page := c.refuseSignIn(r, err)
+	page.Title, page.Static, page.Data = "Sign in", staticPath, c.signInData(next, r.PostFormValue("username"))
+	c.render(w, status, "sign-in", page)
+}
+
+// refuseSignIn returns a page with the error at the credential. The page gets none of the form's values.
+func (c *console) refuseSignIn(r *http.Request, err error) (status int, page layout) {
+	field := "password"
+	if r.PostFormValue("token") != "" {
+		field = "token"
+	}
+	status, page.Error = c.explainSignIn(r, err)
+	page.refused = refused("sign-in", nil, inField(field, err), status, page.Error)
+	return status, page
 }
 
 // explainSignIn is explain for a form with a credential.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jeton/internal/fleet"
+	"jeton/internal/resource"
 	"jeton/security"
 	"jeton/security/token"
 )
@@ -109,7 +110,7 @@ func (c *console) chosenLifetime(r *request) (time.Duration, error) {
 	}
 	days, err := strconv.ParseUint(cmp.Or(r.text("days"), "0"), 10, 16)
 	if err != nil {
-		return 0, invalid("choose when the token expires")
+		return 0, inField("days", invalid("choose when the token expires"))
 	}
 	return time.Duration(days) * day, nil
 }
@@ -155,6 +156,15 @@ func (c *console) createToken(r *request) (done, error) {
 	return done{view: view{"secret", "New token", c.secret(created, principal)}}, err
 }
 
+// graces are the usual grace periods, in hours.
+var graces = []resource.Option{
+	{Value: "0", Title: "no time: revoke it now"},
+	{Value: "1", Title: "1 hour"},
+	{Value: "24", Title: "1 day"},
+	{Value: "168", Title: "7 days"},
+	{Value: "720", Title: "30 days"},
+}
+
 // rotation is the page that asks how long the present secret remains valid, and whether to renew the token.
 func (c *console) rotation(r *request) (view, error) {
 	t, err := c.tokenNamed(r, r.FormValue("account"), r.FormValue("token"))
@@ -164,9 +174,10 @@ func (c *console) rotation(r *request) (view, error) {
 	longest := c.Security.MaxTokenLifetime()
 	return view{"rotation", "Rotate token", struct {
 		security.TokenInfo
+		Graces    []resource.Option
 		Lifetimes []lifetime
 		Shortened bool // by the cluster's limit, even without a renewal
-	}{t, lifetimes(longest), longest > 0 && (t.Expires == 0 || t.Expires > c.Now().Add(longest).UnixMilli())}}, nil
+	}{t, graces, lifetimes(longest), longest > 0 && (t.Expires == 0 || t.Expires > c.Now().Add(longest).UnixMilli())}}, nil
 }
 
 func (c *console) tokenNamed(r *request, principal, name string) (security.TokenInfo, error) {
@@ -187,7 +198,7 @@ func (c *console) rotateToken(r *request) (done, error) {
 	namespace, service, _ := strings.Cut(principal, "/")
 	hours, err := strconv.ParseUint(r.PostForm.Get("hours"), 10, 16)
 	if err != nil {
-		return done{}, &security.ArgumentError{Reason: "choose how long the present secret stays valid"}
+		return done{}, inField("hours", invalid("choose how long the present secret stays valid"))
 	}
 	lifetime, err := c.chosenLifetime(r)
 	if err != nil {

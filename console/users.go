@@ -84,7 +84,7 @@ func (c *console) createUser(r *request) (done, error) {
 	}
 	there, err := c.Security.Users(r.Context(), r.who, []string{name})
 	if err == nil && len(there) > 0 {
-		err = exists("user", name)
+		err = inField("user", exists("user", name))
 	}
 	if err != nil {
 		return done{}, err

@@ -46,7 +46,13 @@ type Field struct {
 	Usage string
 	// Label and Hint name and explain the field in the console. Without a Label, it shows Key and Help.
 	Label, Hint string
+	// Menu has the only values of a Word that can be empty, for the console. Unlike Choices, it is no part of the
+	// API's schema.
+	Menu []Option
 }
+
+// Option is a value of a field, and what the console calls it.
+type Option struct{ Value, Title string }
 
 // Type says how a field is written, read and shown.
 type Type int
