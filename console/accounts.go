@@ -261,6 +261,7 @@ type accountPage struct {
 	Trusts    trustTable
 	Calls     service.AccountCalls
 	Lifetimes []lifetime
+	NewToken  bool // the form for a new token is open
 	Files     []security.FileToken
 	Silent    []security.NodeFailure // nodes that did not list their tokens
 }
@@ -272,7 +273,7 @@ func (c *console) account(r *request) (view, error) {
 	if err = cmp.Or(err, c.loadRoles(r)); err != nil {
 		return view{}, err
 	}
-	data := accountPage{ServiceAccount: a, Lifetimes: lifetimes(c.Security.MaxTokenLifetime())}
+	data := accountPage{ServiceAccount: a, Lifetimes: lifetimes(c.Security.MaxTokenLifetime()), NewToken: r.Method == http.MethodGet && r.Form.Has("new")}
 	if data.Tokens, err = c.tokenTable(r, a.Principal); err != nil {
 		return view{}, err
 	}

@@ -7,8 +7,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
-	"jeton/security"
 	"jeton/security/service"
 )
 
@@ -57,10 +57,10 @@ func (c *console) changeRules(r *request, edit func(rules map[string]service.Rul
 	}
 	settings := cloneRules(rec)
 	notice, err := edit(settings.Allow)
-	if err == nil {
-		_, _, err = c.Security.Put(security.IfMatch(r.Context(), rec.ETag), r.who, rec.Kind, rec.Kind.Split(rec.Name), settings)
+	if err != nil {
+		return done{}, err
 	}
-	return done{next: rec.Link(), notice: notice}, err
+	return c.saveRules(r, rec, settings, notice)
 }
 
 // cloneRules returns a service's settings, with rules that can be edited.
@@ -70,16 +70,28 @@ func cloneRules(rec record) *service.Service {
 	return &settings
 }
 
+// AdmitForm returns the form in an account's row.
+func (l layout) AdmitForm(principal string) form {
+	if f := l.Form("admit-to-service"); f.Has("account", principal) {
+		return f
+	}
+	return form{}
+}
+
 // admit adds a rule for one account, and names it after the account.
 func (c *console) admit(r *request) (done, error) {
 	return c.changeRules(r, func(rules map[string]service.Rule) (string, error) {
 		principal := r.text("account")
 		if strings.Contains(principal, "*") {
-			return "", invalid("only a single account can be admitted here. Nothing was changed. For a pattern, edit the service")
+			return "", invalid("only a single account can be admitted here. Nothing was changed. For a pattern, add a rule")
+		}
+		expires, err := time.Time{}, r.refuseTokens("account", "methods", "paths")
+		if err == nil && r.PostForm.Has("expires") {
+			expires, err = r.chosenExpiry(service.Rule{})
 		}
 		name := service.NewRuleName(principal, rules)
-		rules[name] = service.Rule{Accounts: []string{principal}, Methods: r.PostForm["methods"], Paths: r.PostForm["paths"]}
-		return "The new rule " + name + " admits " + principal + ".", r.refuseTokens("account", "methods", "paths")
+		rules[name] = service.Rule{Accounts: []string{principal}, Methods: r.PostForm["methods"], Paths: r.PostForm["paths"], Expires: expires}
+		return "The new rule " + name + " admits " + principal + "." + expiryNotice(name, time.Time{}, expires, r.now), err
 	})
 }
 

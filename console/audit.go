@@ -63,6 +63,9 @@ func (c *console) audit(r *request) (view, error) {
 		}
 	}
 	if as[*security.ArgumentError](err) != nil {
+		if fieldsIn(err.Error()) == nil { // only the error about a text that is too long names no field
+			err = inField(slices.MaxFunc(textParameters, by(func(field string) int { return len(r.FormValue(field)) })), err)
+		}
 		return data.withBadFilter(r, err)
 	}
 	for _, n := range found.Nodes {

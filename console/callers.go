@@ -52,7 +52,7 @@ func callersPage(p pager, calls iter.Seq[service.Calls]) callerTable {
 	t := callerTable{Rows: rows[min(p.from(), len(rows)):], CutOff: matching > maxCallers, pager: p}
 	t.Filters = []filter{p.filter("", "All"), p.filter(service.Refused, "Refused")}
 	if reason.Phrase(show) != show {
-		t.Filters = append(t.Filters, p.filter(show, show))
+		t.Filters = append(t.Filters, p.filter(show, capital(reason.Phrase(show))))
 	}
 	for i := range t.Filters {
 		t.Filters[i].Link += "#callers"

@@ -148,6 +148,7 @@ var routes = []route{
 	{name: "accounts", title: "Accounts", action: account.ActionGetServiceAccounts, page: (*console).accounts, search: true},
 	{name: "account", action: account.ActionGetServiceCredentials, page: (*console).account, search: true},
 	{name: "tokens", title: "Tokens", action: account.ActionAllCredentials, page: (*console).tokens, search: true},
+	{name: "new-token", action: account.ActionCreateServiceToken, page: (*console).newToken, search: true},
 	{name: "trusts", title: "Trusts", action: account.ActionGetTrusts, page: (*console).trusts, search: true},
 	{name: "trust", action: account.ActionGetTrusts, page: (*console).trust},
 	{name: "issuers", title: "Issuers", action: account.ActionGetIssuers, page: (*console).issuers, search: true},
@@ -163,6 +164,10 @@ var routes = []route{
 	{name: "audit", title: "Audit", action: account.ActionGetAuditEvents, page: (*console).audit, search: true},
 
 	{name: "admit-to-service", action: resource.Services.Actions().Put, page: (*console).service, do: (*console).admit},
+	{name: "change-rule-of-service", action: resource.Services.Actions().Put, page: (*console).ruleForm, do: (*console).changeRule},
+	{name: "change-rule-of-service", action: resource.Services.Actions().Put, page: (*console).ruleForm},
+	{name: "extend-rule-of-service", action: resource.Services.Actions().Put, page: (*console).extensionForm, do: (*console).extendRule},
+	{name: "extend-rule-of-service", action: resource.Services.Actions().Put, page: (*console).extensionForm},
 	{name: "delete-rule-of-service", action: resource.Services.Actions().Put, page: (*console).service, do: (*console).deleteRule, ask: (*console).askDeleteRule},
 	{name: "forget-in-fleet", action: resource.Services.Actions().Put, page: (*console).fleet, do: (*console).forget, ask: (*console).askForget},
 	{name: "explain-service", action: resource.Services.Actions().Get, page: (*console).service, do: (*console).explainRequest},
@@ -227,6 +232,7 @@ type request struct {
 	badFilter error
 
 	namesakes namesakes
+	accounts  map[string]security.ServiceAccount // see loadAccount
 }
 
 // serve answers a request: it authenticates the session before it reads the form.

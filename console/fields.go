@@ -12,6 +12,7 @@ import (
 	"jeton/internal/resource"
 	"jeton/internal/text/strictjson"
 	"jeton/internal/text/timevalue"
+	"jeton/security/account"
 	"jeton/security/trust"
 )
 
@@ -76,8 +77,7 @@ func capital(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 func (f field) Control() string {
 	return map[resource.Type]string{
 		resource.Word: "word", resource.Prose: "prose", resource.Bool: "box", resource.Names: "names", resource.Limit: "limit",
-		resource.Claims: "claims", resource.KeySet: "pasted", resource.Certificates: "pasted", resource.Rules: "rules",
-		resource.Object: "object",
+		resource.Claims: "claims", resource.KeySet: "pasted", resource.Certificates: "pasted", resource.Object: "object",
 	}[f.Type]
 }
 
@@ -105,8 +105,7 @@ func (f field) show(stored resource.Body, values url.Values) {
 	case resource.Limit:
 		names := resource.Value[[]string](stored, f.Key)
 		values[f.Name()], values[f.Switch()] = names, tick(names != nil)
-	case resource.Rules:
-		f.showRules(stored, values)
+	case resource.Rules: // each rule has its own form
 	}
 }
 
@@ -151,6 +150,9 @@ func (f field) read(r *request, body resource.Body) error {
 		} else {
 			resource.Set(body, f.Key, r.rows(name))
 		}
+		if f.GrantsRoles {
+			return r.checkRoleNames(name)
+		}
 	case resource.Rules:
 		return f.readRules(r, body)
 	}
@@ -166,6 +168,19 @@ func (r *request) rows(field string) []string {
 		}
 	}
 	return sorted(names)
+}
+
+// checkRoleNames finds the row with an invalid name. CheckForm would refuse the name too, but does not quote it.
+func (r *request) checkRoleNames(field string) error {
+	for row, name := range r.PostForm[field] {
+		if name = strings.TrimSpace(name); name == "" {
+			continue
+		}
+		if err := account.CheckName("role", name); err != nil {
+			return inRow(field, row, err)
+		}
+	}
+	return nil
 }
 
 // Public returns a field with certificates or public keys. Parts of their base64 look like tokens,

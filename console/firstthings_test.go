@@ -194,7 +194,7 @@ func TestANewServiceNeedsFewFieldsAndSaysHowToGuardIt(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t, `{}`)
-		s.ann.reads("services", "New service Name", "URL", "Rules", "More settings", "Upstream", "Outage time", "Create service")
+		s.ann.reads("services", "New service Name", "URL", "Mode", "More settings", "Upstream", "Outage time", "Create service")
 		s.ann.expect(200, "<details><summary>More settings")(s.ann.open("services"))
 		s.ann.expect(400, "<details open><summary>More settings")(s.ann.send("create-service", "service=shop/cart", "outage=long"))
 		s.kim.reads(ordersPage, "Start a guard", "jeton account create shop/orders jeton token create shop/orders/guard --output-file guard.token",

@@ -25,7 +25,7 @@ func TestAServiceNeedsAttentionUntilSomethingAsksAboutIt(t *testing.T) {
 		s.call(s.report, "GET", "/orders", 403)
 		s.call("unknown", "GET", "/orders", 401)
 		status, page := s.kim.open(ordersPage + "&show=no_rule")
-		for _, text := range []string{"Allowed in the last hour <strong>1<", "Refused in the last hour <strong>2<", `bad">unknown_credential<`, `aria-current="true">no_rule<`} {
+		for _, text := range []string{"Allowed in the last hour <strong>1<", "Refused in the last hour <strong>2<", ">The credential is wrong, or was deleted<", `aria-current="true">No rule of the service admits the request<`} {
 			s.kim.expect(200, text)(status, page)
 		}
 		if strings.Contains(page, "/_console/audit") {

@@ -63,9 +63,10 @@ func (l layout) Nav() (m menu) {
 	return m
 }
 
-// Cluster returns the cluster's name, or "" unless the caller has signed in.
+// Cluster returns the cluster's name, or "" unless the caller has signed in. It leaves out the default name, which would
+// only repeat that of the product.
 func (l layout) Cluster() string {
-	if l.Who == nil || l.c.ClusterName == nil {
+	if l.Who == nil || l.c.ClusterName == nil || strings.EqualFold(l.c.ClusterName(), "jeton") {
 		return ""
 	}
 	return l.c.ClusterName()

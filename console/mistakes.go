@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"errors"
 	"html/template"
 	"net/http"
@@ -93,8 +92,19 @@ func (f *refusedForm) place() (rest string) {
 
 // Mistake returns what is wrong with a field, or nil.
 func (f form) Mistake(field string) *mistake {
-	if m, has := cmp.Or(f.refused, &refusedForm{}).placed[field]; has {
+	if f.refused == nil {
+		return nil
+	}
+	if m, has := f.refused.placed[field]; has {
 		return &m
+	}
+	return nil
+}
+
+// MistakeAt is Mistake for a field that is repeated in rows.
+func (f form) MistakeAt(field string, row int) *mistake {
+	if m := f.Mistake(field); m != nil && m.row == row {
+		return m
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ var (
 func fieldsOf(form string) (fields []string) {
 	for _, kind := range []*regexp.Regexp{control, textareas, selects} {
 		for _, m := range kind.FindAllStringSubmatch(form, -1) {
-			if !strings.Contains(m[0], `type="checkbox"`) || strings.Contains(m[0], " checked") {
+			if isChoice := strings.Contains(m[0], `type="checkbox"`) || strings.Contains(m[0], `type="radio"`); !isChoice || strings.Contains(m[0], " checked") {
 				fields = append(fields, m[1]+"="+html.UnescapeString(m[2]))
 			}
 		}

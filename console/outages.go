@@ -36,7 +36,7 @@ func isGone(err error) bool {
 // returns a notice if that fails.
 func (c *console) confirmEarlier(r *request, form string) (notice string) {
 	verb, _, _ := strings.Cut(form, "-")
-	if !slices.Contains([]string{"change", "edit", "delete", "rotate"}, verb) {
+	if !slices.Contains([]string{"change", "edit", "extend", "delete", "rotate"}, verb) {
 		return ""
 	}
 	of := security.Revocations{All: form == "delete-role"}

@@ -17,6 +17,7 @@ import (
 	"jeton/internal/finding"
 	"jeton/internal/reason"
 	"jeton/internal/remedy"
+	"jeton/internal/resource"
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/shell"
 	"jeton/security"
@@ -77,30 +78,33 @@ func parseLayout(now func() time.Time) *template.Template {
 		"rotationDue": func(t security.TokenInfo) bool {
 			return finding.Token{Created: t.Created, LastUsed: t.LastUsed, Expires: t.Expires, Renewable: t.Renewable, RenewalOverdue: t.RenewalOverdue}.RotationDue(now())
 		},
-		"utc":          func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") },
-		"past":         func(ms int64) bool { return ms != 0 && !time.UnixMilli(ms).After(now()) },
-		"join":         strings.Join,
-		"names":        formatNames,
-		"entered":      entered,
-		"escaped":      escaped,
-		"thousands":    thousands,
-		"phrase":       reason.Phrase,
-		"capital":      capital,
-		"count":        count,
-		"claim":        claimName,
-		"metadata":     metadataOf[json.RawMessage],
-		"roleMetadata": metadataOf[map[string]any],
-		"platforms":    func() map[string]string { return platforms },
-		"rolesVersion": rolesVersion,
-		"limited":      func(roles []string) bool { return roles != nil },
-		"sentence":     func(text string) string { return sentence(errors.New(text)) },
-		"command":      shell.Command,
-		"enroll":       remedy.Enroll,
-		"reenroll":     remedy.Reenroll,
-		"repair":       remedy.Repair,
-		"spelled":      remedy.Spelled,
-		"commandWith":  shell.CommandWithFlags,
-		"quote":        shell.Quote,
+		"utc":           func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") },
+		"past":          func(ms int64) bool { return ms != 0 && !time.UnixMilli(ms).After(now()) },
+		"join":          strings.Join,
+		"names":         formatNames,
+		"entered":       entered,
+		"escaped":       escaped,
+		"thousands":     thousands,
+		"phrase":        reason.Phrase,
+		"inWords":       inWords,
+		"spaced":        func(code string) string { return strings.ReplaceAll(code, "_", " ") },
+		"ruleDurations": func() []resource.Option { return ruleDurations },
+		"capital":       capital,
+		"count":         count,
+		"claim":         claimName,
+		"metadata":      metadataOf[json.RawMessage],
+		"roleMetadata":  metadataOf[map[string]any],
+		"platforms":     func() map[string]string { return platforms },
+		"rolesVersion":  rolesVersion,
+		"limited":       func(roles []string) bool { return roles != nil },
+		"sentence":      func(text string) string { return sentence(errors.New(text)) },
+		"command":       shell.Command,
+		"enroll":        remedy.Enroll,
+		"reenroll":      remedy.Reenroll,
+		"repair":        remedy.Repair,
+		"spelled":       remedy.Spelled,
+		"commandWith":   shell.CommandWithFlags,
+		"quote":         shell.Quote,
 		// Long lists are folded.
 		"first":       func(n int, names []string) []string { return names[:min(n, len(names))] },
 		"after":       func(n int, names []string) []string { return names[min(n, len(names)):] },
@@ -117,6 +121,14 @@ func parseLayout(now func() time.Time) *template.Template {
 		"times": func(a, b int) int { return a * b },
 		"sub":   func(a, b float64) float64 { return a - b },
 	}).ParseFS(files, "pages/layout.html", "pages/parts/*.html"))
+}
+
+// inWords returns a finding's title as a heading. A title may end with the code of a reason, for those who search logs.
+func inWords(title string) string {
+	if subject, code, found := strings.Cut(title, ": "); found {
+		return subject + ": " + reason.Phrase(code)
+	}
+	return title
 }
 
 // entered returns what somebody has typed as the value of a field, without credentials.

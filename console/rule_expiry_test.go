@@ -1,8 +1,6 @@
 package console_test
 
 import (
-	"slices"
-	"strings"
 	"testing"
 
 	"jeton/internal/testing/testkit"
@@ -15,12 +13,11 @@ func TestTheFormKeepsAnExpiryAndTurnsADurationIntoATime(t *testing.T) {
 		s := newShop(t, `{"allow":{"incident":{"accounts":["shop/web"],"expires":"`+past+`"}}}`)
 		kim := s.kim
 		withExpiry := func(text string) []string {
-			form := kim.editForm()
-			form[slices.Index(form, "allow_expires="+past)] = "allow_expires=" + text
-			return append(form, "sure=yes")
+			return with(kim.editForm(), "allow=incident", "allow_accounts=shop/web", "allow_expires="+text, "sure=yes")
 		}
 		kim.expect(200, ">expired <time")(kim.open(ordersPage))
 		kim.expect(200, "was saved.")(kim.send("change-service", kim.editForm()...))
+		kim.expect(200, "was saved.")(kim.send("change-service", withExpiry(past)...))
 		s.stores(past)
 
 		kim.expect(400, "cannot be removed")(kim.send("change-service", withExpiry("")...))
@@ -35,9 +32,8 @@ func TestTheFormReadsTheTimesThatCommandsRead(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t, `{"outage":"1h","allow":{"incident":{"accounts":["shop/web"],"expires":"2040-01-01T00:00:00Z"}}}`)
 		enter := func(field, text string) {
-			form := s.kim.editForm()
-			form[slices.IndexFunc(form, func(entry string) bool { return strings.HasPrefix(entry, field+"=") })] = field + "=" + text
-			s.kim.expect(200, "was saved.")(s.kim.send("change-service", append(form, "sure=yes")...))
+			form := append(s.kim.editForm(), "allow=incident", "allow_accounts=shop/web", "allow_expires=2040-01-01T00:00:00Z", "sure=yes")
+			s.kim.expect(200, "was saved.")(s.kim.send("change-service", with(form, field+"="+text)...))
 		}
 		for typed, stored := range map[string]string{
 			"2040-06-01 14:00 UTC": "2040-06-01T14:00:00Z", "2040-06-02": "2040-06-02T00:00:00Z", "2040-06-03 14:00:00 +0200": "2040-06-03T12:00:00Z",

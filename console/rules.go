@@ -1,8 +1,6 @@
 package console
 
 import (
-	"maps"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,46 +9,21 @@ import (
 	"jeton/internal/text/timevalue"
 )
 
-// A field of the type Rules has a row in its form for each rule: the name, and a list of names or a time
-// for each of the rule's fields. An empty value leaves its key out.
+// The forms of a record accept a field of the type Rules, although pages edit one rule at a time. Each rule is a row: the
+// name, and a list of names or a time for each of the rule's fields. An empty value leaves its key out. A form without
+// rows leaves the rules as they are.
 
 // Parts returns the fields of a rule, with their keys in a form.
 func (f field) Parts() (parts []field) {
 	for _, part := range f.Fields {
-		part.Label, part.Hint = field{Field: part}.Title(), field{Field: part}.Note()
 		part.Key = f.Key + "_" + part.Key
 		parts = append(parts, field{part, f.Form})
 	}
 	return parts
 }
 
-// Absent says what it means that a part of a rule is empty.
-func (f field) Absent() string {
-	if f.Type == resource.Expiry {
-		return "never"
-	}
-	if strings.HasSuffix(f.Key, "_people") {
-		return "none"
-	}
-	return "any"
-}
-
 // Deletions is the name of the boxes that delete rules. Their values are the numbers of the rows.
 func (f field) Deletions() string { return "delete_" + f.Key }
-
-func (f field) showRules(stored resource.Body, values url.Values) {
-	rules := resource.Value[map[string]resource.Body](stored, f.Key)
-	for _, name := range slices.Sorted(maps.Keys(rules)) {
-		values.Add(f.Name(), name)
-		for i, part := range f.Parts() {
-			if part.Type == resource.Expiry {
-				values.Add(part.Name(), resource.Value[string](rules[name], f.Fields[i].Key))
-			} else {
-				values.Add(part.Name(), formatNames(resource.Value[[]string](rules[name], f.Fields[i].Key)))
-			}
-		}
-	}
-}
 
 func (f field) readRules(r *request, body resource.Body) error {
 	if !r.PostForm.Has(f.Name()) {

@@ -18,7 +18,7 @@ import (
 )
 
 var serviceEditor = &editor{
-	Kind: resource.Services, usual: []string{"url", "tls", "allow", "description", "mode"},
+	Kind: resource.Services, placed: []string{"allow"}, usual: []string{"url", "tls", "mode", "description"},
 	deleting: "Every gateway refuses its requests at once.",
 }
 
@@ -104,6 +104,8 @@ type servicePage struct {
 	MoreRefused bool
 
 	Explanation *service.Explanation
+
+	now time.Time
 }
 
 // ListenFlags returns the flags with which the suggested guard accepts the service's callers.
@@ -144,7 +146,7 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 	facts.Calls.MissingNodes = slices.Concat(facts.Calls.MissingNodes, found.MissingNodes, hour.MissingNodes)
 	report := c.assess(facts)
 	data := servicePage{
-		Record: rec, Settings: rec.Settings.(*service.Service), Coverage: found.Coverage, Unused: map[string]bool{},
+		Record: rec, Settings: rec.Settings.(*service.Service), Coverage: found.Coverage, Unused: map[string]bool{}, now: c.Now(),
 		NodeURL: c.URL, Guards: facts.Guards, Hour: lastHourOf(hour, rec.Created), Callers: callersPage(pagerOf(r, "service", "service"), calls),
 	}
 	data.Warnings = servicelint.Warnings(*data.Settings)

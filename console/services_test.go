@@ -24,7 +24,10 @@ type shop struct {
 }
 
 func newShop(t *testing.T, service string) shop {
-	n := nodetest.Start(t, 1).Nodes[0]
+	return newShopAt(t, nodetest.Start(t, 1).Nodes[0], service)
+}
+
+func newShopAt(t *testing.T, n *nodetest.Node, service string) shop {
 	mustPut(t, n, "/_security/role/team", `{"global":{"service_account":{"manage":{"names":["shop/*"],"roles":["shop-*"]}}}}`)
 	mustPut(t, n, "/_security/role/shop-read", `{}`)
 	mustPut(t, n, "/_security/user/kim", `{"password":"s3krit-password","roles":["team"]}`)
@@ -61,7 +64,7 @@ func (p *person) editForm() []string {
 	return fieldsOf(regexp.MustCompile(`<(input|select)[^>]* disabled[^>]*>`).ReplaceAllString(page, ""))
 }
 
-// rules returns the fields of rows, each of which is NAME|ACCOUNTS|ROLES|METHODS|PATHS.
+// rules returns the repeated fields with which a form can replace all rules. Each row is NAME|ACCOUNTS|ROLES|METHODS|PATHS.
 func rules(rows ...string) (fields []string) {
 	for _, row := range rows {
 		for i, value := range strings.Split(row, "|") {
@@ -78,9 +81,10 @@ func TestATeamEditsRulesAndKeepsWhatOnlyAdministratorsSet(t *testing.T) {
 		"allow":{"odd":{"roles":["a,b"],"paths":["/a,b","/c"]}}}`)
 		kim := s.kim
 		kim.expect(200, `value="https://orders.example" disabled`)(kim.open(ordersPage))
-		opened := kim.editForm()
+		odd := rules(`odd||"a,b"||"/a,b", /c`)
+		opened := append(kim.editForm(), odd...)
 		kim.expect(200, "was saved.")(kim.send("change-service", opened...))
-		if now := kim.editForm(); !slices.Equal(now, opened) {
+		if now := append(kim.editForm(), odd...); !slices.Equal(now, opened) {
 			t.Errorf("a form that was left alone changed %q into %q", opened, now)
 		}
 		kim.expect(403, "url")(kim.send("change-service", with(opened, "url=https://other.example")...))
@@ -196,6 +200,6 @@ func TestARuleForPeopleIsShownExplainedAndKept(t *testing.T) {
 		kim.expect(200, "The rule [oncall] admits")(kim.send("explain-service", "service=shop/orders", "people=employee, shop-oncall", "method=get", "path=/"))
 		kim.expect(200, "was saved.")(kim.send("change-service", kim.editForm()...))
 		s.stores(`"oncall":{"people":["shop-oncall"]}`)
-		kim.expect(400, "give the accounts a separate rule")(kim.send("change-service", with(kim.editForm(), "allow_accounts=shop/web")...))
+		kim.expect(400, "give the accounts a separate rule")(kim.send("change-service", with(kim.editForm(), "allow=oncall", "allow_people=shop-oncall", "allow_accounts=shop/web")...))
 	})
 }

@@ -186,7 +186,7 @@ func (c *console) pageLink(link string) string {
 		return root
 	}
 	query, _ := url.ParseQuery(rawQuery) // the parameters that are well-formed
-	known := append([]string{"user", "role", "token", "page"}, listParameters...)
+	known := append([]string{"user", "role", "rule", "token", "page"}, listParameters...)
 	for _, kind := range resource.Kinds {
 		known = append(known, kind.Name)
 	}

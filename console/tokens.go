@@ -77,7 +77,21 @@ func (c *console) tokenTable(r *request, principal string) (tokenTable, error) {
 	for _, f := range tokenFilters {
 		t.Filters = append(t.Filters, t.filter(f.name, f.title))
 	}
+	for i := 0; err == nil && i < len(t.Tokens); i++ {
+		err = c.loadAccount(r, t.Tokens[i].Account)
+	}
 	return t, err
+}
+
+// newToken is the page on which the account of a new token is chosen.
+func (c *console) newToken(r *request) (view, error) {
+	data := struct {
+		Rows []security.ServiceAccount
+		pager
+	}{pager: pagerOf(r, "new-token")}
+	found, err := c.Security.SearchServiceAccounts(r.Context(), r.who, security.NameSearch{Text: data.Text, Offset: data.from(), Limit: pageSize})
+	data.Rows, data.Total = found.Items, found.Total
+	return view{"new-token", "New token", data}, err
 }
 
 // lifetime is a choice of when a new secret expires.

@@ -41,6 +41,9 @@ func (c *console) trustTable(r *request, p pager, f security.TrustFilter) (trust
 		"used":    by(func(i trust.Info) int64 { return i.LastUsed }),
 		"created": by(func(i trust.Info) int64 { return i.Created }),
 	})
+	for i := 0; err == nil && i < len(t.Rows); i++ {
+		err = c.loadAccount(r, t.Rows[i].Account)
+	}
 	return t, err
 }
 
@@ -127,5 +130,5 @@ func (c *console) trust(r *request) (view, error) {
 	}
 	p, err := c.trustPage(r)
 	p.Record, p.Trust = rec, found[0]
-	return view{"trust", rec.Name, p}, err
+	return view{"trust", rec.Name, p}, cmp.Or(err, c.loadAccount(r, rec.Owner()))
 }

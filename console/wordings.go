@@ -42,7 +42,7 @@ var wordings = []struct {
 	{regexp.MustCompile(`^Role names|(more than|at most) \[?\d+\]? roles`), "role roles more_roles"},
 	{regexp.MustCompile(`^(An a|A)pplication name`), "application"},
 	{regexp.MustCompile(`^Application privilege`), "privileges"},
-	{regexp.MustCompile(`^invalid regular expression`), "resources"},
+	{regexp.MustCompile(`^invalid regular expression`), "resources manage grant"},
 	{regexp.MustCompile(`^unknown cluster privilege`), "cluster"},
 	{regexp.MustCompile(`^\[global\.service_account\.manage\]`), "manage grant"},
 }

@@ -46,7 +46,7 @@ var Services = &Kind{
 			Usage: "a `path` that needs no credential; repeat it for several",
 			Label: "Public paths", Hint: "They need no credential, such as /healthz"},
 		{Key: "allow", Type: Rules, Help: "The rules, by their names. A request passes if one of them admits it.",
-			Label: "Rules", Hint: "A request passes if one rule admits it. A rule needs accounts, such as apps/*, or roles. A rule for SSO users has only their roles, under People. Commas separate values. A path covers what is below it, and * stands for one segment. Expires takes a duration, such as 4h, or a time, such as 2027-06-01 12:00. A time without a zone is in UTC.", Fields: []Field{
+			Fields: []Field{
 				{Key: "accounts", Type: Limit, Help: "The caller must be one of these accounts. `*` matches any text."},
 				{Key: "roles", Type: Limit, Help: "The caller must have one of these roles."},
 				{Key: "people", Type: Limit, Level: 12, Help: "The caller must be a person to whom a role mapping gives one of these roles. Such a rule has neither `accounts` nor `roles`."},

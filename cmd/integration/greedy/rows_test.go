@@ -133,6 +133,9 @@ var rows = map[string]row{
 	"GET,POST /_console/accounts":           searches,
 	"GET,POST /_console/account":            searches,
 	"GET,POST /_console/tokens":             searches,
+	"GET,POST /_console/new-token":          searches,
+	"GET /_console/change-rule-of-service":  reads,
+	"GET /_console/extend-rule-of-service":  onTemporaryRule,
 	"GET,POST /_console/trusts":             searches,
 	"GET,POST /_console/services":           searches,
 	"GET,POST /_console/issuers":            searches,
@@ -162,6 +165,11 @@ var rows = map[string]row{
 	"POST /_console/admit-to-service": fills(func(p *player) request {
 		return request{form: url.Values{"service": {p.named(p.given(servicePath, `{}`))}, "account": {openService}, "paths": longPaths(1000)}}
 	}),
+	"POST /_console/change-rule-of-service": fills(func(p *player) request {
+		name, paths := p.named(p.given(servicePath, `{}`)), strings.Join(longPaths(900), ",")
+		return request{form: url.Values{"service": {name}, "name": {padded(256)}, "accounts": {"*/*"}, "paths": {paths}, "expires": {"30d"}, "sure": {"yes"}}}
+	}),
+	"POST /_console/extend-rule-of-service": onTemporaryRule,
 	"POST /_console/rotate-token": repeats(func(*player) request {
 		return request{form: url.Values{"token": {"renewed"}, "hours": {"720"}}}
 	}).after(aToken("renewed")),
@@ -216,6 +224,16 @@ func repeats(next func(*player) request) row {
 var reads = repeats(func(*player) request { return request{} })
 
 var searches = repeats(func(*player) request { return request{form: url.Values{"q": {strings.Repeat("a ", 1000)}}} })
+
+// onTemporaryRule opens or sends the form that extends a large rule.
+var onTemporaryRule = row{play: func(p *player) {
+	rule := object{"accounts": []string{"*/*"}, "paths": longPaths(900), "expires": "2100-01-01T00:00:00Z"}
+	name := p.given(servicePath, encode(object{"allow": object{usual: rule}}))
+	for range repetitions {
+		p.must(request{form: url.Values{"service": {p.named(name)}, "rule": {usual}, "expires": {"30d"}, "sure": {"yes"}}})
+	}
+	p.on("DELETE " + servicePath).must(request{name: name})
+}}
 
 // changesItsPassword signs in again each time, because a new password ends the user's sessions.
 var changesItsPassword = row{play: func(p *player) {

@@ -40,6 +40,7 @@ func (w *world) fill(t testing.TB, s size) {
 		{"/_security/user/alice", fmt.Sprintf(`{"password":%q,"roles":["superuser"]}`, nodetest.Password)},
 		{"/_security/service/shop/web", `{"roles":["shop"]}`},
 		{"/_security/service/devices/sensor", `{"roles":[]}`},
+		{"/_jeton/service/shop/repairs", `{"allow":{"incident":{"accounts":["shop/web"],"expires":"2100-01-01T00:00:00Z"}}}`},
 	}
 	teams := teamOf("shop/web")
 	keys := slices.Concat(keysOf("shop/web", 20), keysOf("devices/sensor", s.tokens/5))

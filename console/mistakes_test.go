@@ -1,0 +1,162 @@
+package console_test
+
+import (
+	"html"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"jeton/console"
+	"jeton/internal/resource"
+	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
+)
+
+var controlTag = regexp.MustCompile(`<(?:input|select|textarea)\b[^>]*>`)
+
+// addTrust gives an account the trust main, of the issuer example.
+func addTrust(t *testing.T, n *nodetest.Node, principal string) {
+	t.Helper()
+	nameCluster(t, n)
+	mustPut(t, n, "/_jeton/issuer/example", resource.Issuers.Examples[0])
+	mustPut(t, n, "/_security/service/"+principal+"/credential/trust/main", resource.Trusts.Examples[0])
+}
+
+func TestEveryControlCanShowAMistake(t *testing.T) {
+	pages, _ := filepath.Glob("pages/*.html")
+	parts, _ := filepath.Glob("pages/parts/*.html")
+	// No value of a switch is wrong by itself. A different radio button stands for the group, and the lists whose
+	// choices lead on to another page are checked there.
+	exempt := regexp.MustCompile(`type="hidden"|name="(limit|{{.Switch}}|renewable|enroll)"|type="radio" name="expires" value="(same|never)"|type="checkbox" name="token"|<select name="account">`)
+	for _, file := range slices.Concat(pages, parts) {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, tag := range controlTag.FindAllString(string(text), -1) {
+			if strings.Contains(tag, " name=") && !strings.Contains(tag, ".Marks") && !exempt.MatchString(tag) {
+				t.Errorf("%s: end this control with form.Marks, and follow it with the template \"mistake\": %s", file, tag)
+			}
+		}
+	}
+}
+
+// wantMistakeAt checks that a page has the focus on one control, which is described by a text that is not at the top.
+func wantMistakeAt(t *testing.T, page, control string) {
+	t.Helper()
+	focused := slices.DeleteFunc(controlTag.FindAllString(page, -1), func(tag string) bool { return !strings.Contains(tag, " autofocus") })
+	if len(focused) != 1 || !strings.Contains(focused[0], control) || !strings.Contains(focused[0], `aria-invalid="true"`) {
+		t.Errorf("want the focus on %s, but it is on %q; %s", control, focused, regexp.MustCompile(`role="alert">.*`).FindString(page))
+		return
+	}
+	id := regexp.MustCompile(`aria-describedby="([^"]+)"`).FindStringSubmatch(focused[0])[1]
+	if strings.Count(page, ` id="`+id+`" class="mistake">`) != 1 || strings.Contains(page, `role="alert"`) {
+		t.Errorf("the mistake at %s is missing, repeated or at the top", control)
+	}
+	before, _, _ := strings.Cut(page, focused[0])
+	var around []string
+	for _, tag := range regexp.MustCompile(`</?details[^>]*>`).FindAllString(before, -1) {
+		if around = append(around, tag); tag == "</details>" {
+			around = around[:len(around)-2]
+		}
+	}
+	if slices.ContainsFunc(around, func(tag string) bool { return !strings.Contains(tag, " open") }) {
+		t.Errorf("%s is folded away in %q", control, around)
+	}
+}
+
+// mistakes has forms with one wrong value, by their names. & separates the fields, and the last one is wrong.
+var mistakes = map[string][]string{
+	"sign-in":         {"username=elastic&password=guess", "token=guess"},
+	"create-user":     {"password=s3krit-password&user=kim", "password=s3krit-password&user=bö", "password=s3krit-password&user=oidc:a#0123456789abcdef0123", "user=bob&password=short", "user=bob&password=", "user=bob&roles=gone"},
+	"change-user":     {"user=kim&roles=gone"},
+	"change-password": {"user=kim&password=short"},
+	"create-role": {
+		"role=team", "role=rö", "role=r&cluster=fly", "role=r&description=LONG", "role=r&grant=a&manage=", "role=r&manage=shop/*&grant=/(/",
+		"role=r&privileges=read&privileges=read&application=shop&application=Bad-name", "role=r&application=shop&privileges=", "role=r&application=shop&privileges=re ad",
+		"role=r&application=shop&privileges=read&resources=/(/",
+	},
+	"change-role":    {`role=team&manage="shop`},
+	"create-account": {"account=shop/web", "account=shop/a b", "account=elastic/mine", "account=shop/new&description=LONG", "account=shop/new&roles=gone"},
+	"change-account": {"account=shop/web&roles=gone"},
+	"create-token":   {"account=shop/web&token=t", "account=shop/web&token=a b", "account=shop/web&token=new&renewable=true&days=", "account=shop/web&token=new&days=9999"},
+	"rotate-token":   {"account=shop/web&token=t&hours=9999", "account=shop/web&token=t&hours=1&renewable=true&days="},
+	"leaked-token":   {"value=LONG"},
+	"create-issuer":  {"url=https://a.example&issuer=example", "url=https://a.example&issuer=a b", "issuer=new&url=ftp://a", "issuer=new&url=https://a.example&ca=none", "issuer=new&url=https://a.example&jwks={"},
+	"change-issuer":  {"issuer=example&url=https://issuer.example&jwks_url=nowhere"},
+	"create-trust": {
+		"account=shop/web&issuer=example&claims=sub=1&trust=main", "account=shop/web&issuer=example&claims=sub=1&trust=a b", "account=shop/web&trust=new&claims=sub=1&issuer=gone",
+		"account=shop/web&trust=new&issuer=example&claims=sub", "account=shop/web&trust=new&issuer=example&claims=sub=*", "account=shop/web&trust=new&issuer=example&claims=sub=",
+	},
+	"change-trust":        {"account=shop/web&trust=main&claims="},
+	"explain-trusts":      {"jwt=none"},
+	"create-role-mapping": {"roles=a&groups=g&role_mapping=a,b", "role_mapping=m&groups=g&roles=", "role_mapping=m&roles=a&groups=", "role_mapping=m&roles=a&claims=hd", "role_mapping=m&roles=a&usernames=/(/"},
+	"change-role-mapping": {`role_mapping=staff&roles=a&rules={"none":1}`, "role_mapping=staff&groups=g&roles=a&roles=rö"},
+	"create-service":      {"service=shop/orders", "service=shop/a b", "service=shop/new&url=https://orders.example"},
+	"change-service":      {"service=shop/orders&outage=2d", "service=shop/orders&public=/healthz&public=healthz", "service=shop/orders&url=&tls=auto"},
+	"explain-service":     {"service=shop/orders&account=web", "service=shop/orders&account=shop/web&people=staff"},
+	"admit-to-service":    {"service=shop/orders&account=billing/report&expires=soon"},
+	changeRule: {
+		"service=shop/orders&expires=never&accounts=a/b&name=a b", "service=shop/orders&expires=never&name=paths&accounts=web", "service=shop/orders&expires=never&name=n&accounts=",
+		"service=shop/orders&expires=never&name=n&accounts=a/b&people=staff", "service=shop/orders&expires=never&name=n&accounts=a/b&methods=GET&other_methods=get",
+		"service=shop/orders&expires=never&name=n&accounts=a/b&paths=admin", "service=shop/orders&name=n&accounts=a/b&until=2027-13-01",
+	},
+	extendRule: {"service=shop/orders&rule=web&until=tomorrow", "service=shop/orders&rule=web&expires="},
+	"audit":    {"since=yesterday", "since=1h&until=6M", "until=2h&since=1h", "name=t&about=LONG"},
+	"tokens":   {"q=LONG"},
+}
+
+// withoutMistakes has the other forms: those that only have buttons, the further searches, and edit-account, which has no
+// field yet.
+var withoutMistakes = regexp.MustCompile(`^(delete|enable|revoke|refresh|forget)-|^(sign-out|edit-account|services|fleet|accounts?|new-token|trusts|issuers|users|people|roles|role-mappings)$`)
+
+func TestEveryFormShowsAMistakeAtItsField(t *testing.T) {
+	t.Parallel()
+	for _, pattern := range console.Patterns() {
+		if form, isForm := strings.CutPrefix(pattern, "POST /_console/"); isForm && mistakes[form] == nil && !withoutMistakes.MatchString(form) {
+			t.Errorf("add a wrong value for the form %s to mistakes", form)
+		}
+	}
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}}).Nodes[0]
+		s := newShopAt(t, n, `{"url":"https://orders.example","allow":{"web":{"accounts":["shop/web"],"expires":"2040-01-01T00:00:00Z"}}}`)
+		s.call(s.report, "GET", "/orders", 403)
+		addTrust(t, n, "shop/web")
+		mustPut(t, n, "/_security/role_mapping/staff", resource.RoleMappings.Examples[0])
+		for form, cases := range mistakes {
+			for _, entered := range cases {
+				fields := strings.Split(strings.ReplaceAll(entered, "LONG", strings.Repeat("a", 70_000)), "&")
+				name, value, _ := strings.Cut(fields[len(fields)-1], "=")
+				control := ` name="` + name + `"`
+				if strings.Count(entered, "&"+name+"=") > 1 { // the row matters too
+					control += ` value="` + html.EscapeString(value) + `"`
+				}
+				t.Log(form, entered)
+				_, page := s.ann.send(form, fields...)
+				wantMistakeAt(t, page, control)
+			}
+		}
+		_, page := s.ann.open("audit?until=yesterday")
+		wantMistakeAt(t, page, `name="until" value="yesterday"`)
+		_, page = s.kim.send("create-service", "service=billing/ledger")
+		wantMistakeAt(t, page, `name="service"`)
+	})
+}
+
+func TestEachMistakeHasItsPlace(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t, `{}`)
+		form := with(s.ann.editForm(), "outage=2d", "url=orders")
+		status, page := s.ann.send("change-service", form...)
+		wantMistakeAt(t, page, `name="url"`)
+		s.ann.expect(400, `id="mistake-outage"`)(status, page)
+
+		status, page = s.ann.send("change-service", append(form, rules("url|web|||")...)...)
+		s.ann.expect(400, `role="alert">The rule [url]: [accounts]`)(status, page)
+		s.kim.expect(403, `role="alert">You may not do that.`)(s.kim.send("change-service", with(s.kim.editForm(), "url=https://orders.example")...))
+	})
+}
