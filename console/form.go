@@ -78,13 +78,17 @@ func (f form) All(field string) []string { return f.values[field] }
 // Has reports whether a field has the value, as a ticked box or a selected option.
 func (f form) Has(field, value string) bool { return slices.Contains(f.values[field], value) }
 
-// Rows returns how many rows a repeated field needs: those that are filled in, and two more.
-func (f form) Rows(field string) int {
-	values := f.values[field]
-	for len(values) > 0 && values[len(values)-1] == "" {
-		values = values[:len(values)-1]
+// Rows returns how many rows repeated fields need: those that are filled in, and two more.
+func (f form) Rows(fields ...string) int {
+	filled := 0
+	for _, field := range fields {
+		for row, value := range f.values[field] {
+			if value != "" {
+				filled = max(filled, row+1)
+			}
+		}
 	}
-	return len(values) + 2
+	return filled + 2
 }
 
 func valueAt(values url.Values, field string, row int) string {

@@ -77,7 +77,7 @@ var mistakes = map[string][]string{
 	"create-role": {
 		"role=team", "role=rö", "role=r&cluster=fly", "role=r&description=LONG", "role=r&grant=a&manage=", "role=r&manage=shop/*&grant=/(/",
 		"role=r&privileges=read&privileges=read&application=shop&application=Bad-name", "role=r&application=shop&privileges=", "role=r&application=shop&privileges=re ad",
-		"role=r&application=shop&privileges=read&resources=/(/",
+		"role=r&application=shop&privileges=read&resources=/(/", "role=r&privileges=&privileges=&privileges=read&application=&application=&application=",
 	},
 	"change-role":    {`role=team&manage="shop`},
 	"create-account": {"account=shop/web", "account=shop/a b", "account=elastic/mine", "account=shop/new&description=LONG", "account=shop/new&roles=gone"},
