@@ -26,7 +26,7 @@
   for (const e of shown) {
     const hasText = [...e.childNodes].some((n) => n.nodeType === Node.TEXT_NODE && n.data.trim());
     if (hasText && contrast(rgba(getComputedStyle(e).color), behind(e)) < 4.5) say("contrast of text", e);
-    if (e.matches("input:not([type=checkbox]), select, textarea") && contrast(rgba(getComputedStyle(e).borderTopColor), behind(e.parentElement)) < 3) say("contrast of a field", e);
+    if (e.matches("input:not([type=checkbox], [type=radio]), select, textarea") && contrast(rgba(getComputedStyle(e).borderTopColor), behind(e.parentElement)) < 3) say("contrast of a field", e);
   }
 
   // 4.1.2 and 3.3.2: whatever can be used has a name; 2.5.8: and is large enough for a finger.

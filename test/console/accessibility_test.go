@@ -30,7 +30,7 @@ func TestEveryPageIsAccessibleInLightAndDarkOnADeskAndOnAPhone(t *testing.T) {
 	b.signIn(c.node)
 	visit("overview", "")
 	for _, page := range []string{
-		"accounts", "account?account=shop/checkout", "tokens", "rotate-token?account=shop/checkout&token=web",
+		"accounts", "account?account=shop/checkout", "tokens", "new-token", "rotate-token?account=shop/checkout&token=web",
 		"trusts", "trust?account=shop/search&trust=ci", "create-trust?account=shop/checkout", "issuers", "issuer?issuer=staging",
 		"users", "user?user=shop-team", "roles", "role?role=shop-write", "audit", "nothing", "leaked-token",
 	} {
@@ -46,6 +46,13 @@ func TestEveryPageIsAccessibleInLightAndDarkOnADeskAndOnAPhone(t *testing.T) {
 	b.click("Explain")
 	b.sees("does not match")
 	b.check("explanation")
+	visit("audit-mistake", "audit?since=yesterday")
+	b.open(c.node.URL() + "/_console/roles")
+	b.click("New role")
+	b.fill("create-role", "role", "reader")
+	b.fill("create-role", "application", "shop\r")
+	b.awaitFocus("privileges")
+	b.check("role-mistake")
 	b.open(c.node.URL() + "/_console/queues")
 	b.click("New queue")
 	b.fill("create-queue", "description", "New orders")
@@ -63,8 +70,11 @@ func TestEveryPageIsAccessibleInLightAndDarkOnADeskAndOnAPhone(t *testing.T) {
 	b.sees("You have signed out.")
 	b.signInAs(c.node, "shop-team", teamPassword)
 	visit("team", "")
-	b.open(c.node.URL() + "/_console/account?account=shop/search")
+	b.open(c.node.URL() + "/_console/tokens")
 	b.click("New token")
+	b.sees("Choose the account")
+	b.click("Choose")
+	b.awaitFocus("token")
 	b.fill("create-token", "token", "worker\r")
 	b.sees("Copy the secret now.")
 	b.check("secret")

@@ -124,6 +124,7 @@ func TestFortyServicesMakeCompactPages(t *testing.T) {
 	if *images != "" {
 		b.illustrate(c, "console-overview", "", 1000)
 		b.illustrate(c, "console-service", orders, 900)
+		b.illustrate(c, "console-rule", "change-rule-of-service?service=shop/orders&rule=search", 1010)
 		b.illustrate(c, "console-tokens", "tokens", 800)
 		b.illustrate(c, "console-audit", "audit", 745)
 		b.illustrate(c, "callers", orders, 698)

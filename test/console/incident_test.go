@@ -30,7 +30,7 @@ func TestSomebodyOnCallFindsWhyCallsAreRefused(t *testing.T) {
 	b.click("Audit")
 	b.click("Search the log")
 	b.fill("audit", "request", "ticket-4711\r")
-	b.sees("no_rule")
+	b.sees("no rule")
 	b.click("Details")
 	b.sees("gateway.claimed.path")
 	b.check("audit-request")
