@@ -423,7 +423,7 @@ func (e *estate) compareOverviews(wellHeadline string) (r finding.Report) {
 		e.wantInOrder(first, "critical", "green")
 	}
 	e.wantFindings(status, r.Findings.Tally(), r.Findings)
-	e.wantFindings(e.page(""), cmp.Or(r.Findings.Tally(), wellHeadline), r.Findings)
+	e.wantFindings(e.page(""), cmp.Or(r.Findings.Tally(), wellHeadline), inWords(r.Findings))
 	return r
 }
 
@@ -438,7 +438,7 @@ func (e *estate) compareViews() finding.Report {
 		own = append(own, finding.Finding{Severity: finding.Warning, Title: r.Findings[i].Node + " did not report"})
 	}
 	e.wantFindings(e.Printed(0, "service", "show", orders), string(verdict.State), own)
-	e.wantFindings(e.page("service?service="+orders), orders+" "+verdict.State.Phrase(), own)
+	e.wantFindings(e.page("service?service="+orders), orders+" "+verdict.State.Phrase(), inWords(own))
 
 	first, second := "billing/ledger", orders
 	state := fmt.Sprintf(`"state": %q`, verdict.State)
@@ -450,6 +450,17 @@ func (e *estate) compareViews() finding.Report {
 	e.wantInOrder(e.Printed(0, "service", "list"), first, string(r.Services[first].State), second, string(r.Services[second].State))
 	e.wantInOrder(e.page("services"), first+" "+r.Services[first].State.Phrase(), second+" "+r.Services[second].State.Phrase())
 	return r
+}
+
+// inWords returns the findings with the console's headings, which have words in place of a reason's code.
+func inWords(list finding.List) finding.List {
+	list = slices.Clone(list)
+	for i, f := range list {
+		if subject, code, found := strings.Cut(f.Title, ": "); found {
+			list[i].Title = subject + ": " + reason.Phrase(code)
+		}
+	}
+	return list
 }
 
 func (e *estate) wantFindings(view, headline string, list finding.List) {

@@ -47,11 +47,8 @@ If 'jeton apply' manages the service, change its file too. Otherwise the next ap
 		if err != nil {
 			return err
 		}
-		switch now := time.Now(); {
-		case expires.Before(previous):
-			g.p.Notef("warning: this shortens the rule %s, whose expiry was %s", rule, timevalue.InstantText(previous))
-		case !previous.After(now) && expires.After(now):
-			g.p.Notef("warning: the rule %s had expired at %s, and now admits its callers again", rule, timevalue.InstantText(previous))
+		if warning := resource.ExpiryWarning(rule, previous, expires, time.Now()); warning != "" {
+			g.p.Notef("warning: %s", warning)
 		}
 		noteExpiry(g.p, rule, expires)
 		return g.p.Changed(output, name, "updated")
@@ -72,16 +69,13 @@ func (g *group) moveExpiry(ctx context.Context, c *cli.Client, name, rule string
 		if err := json.Unmarshal(current.Body, &settings); err != nil {
 			return time.Time{}, fmt.Errorf("cannot read what the node says about %s: %w", cli.Visible(name), err)
 		}
-		rules := resource.Value[map[string]resource.Body](settings, "allow")
-		if rules[rule] == nil {
+		previous, err := resource.MoveExpiry(settings, rule, expires)
+		if errors.Is(err, resource.ErrNoRule) {
 			return time.Time{}, &cli.MissingError{Kind: "rule", Name: rule, Advice: "list the service's rules with: " + c.Command("jeton service rules", "", name)}
 		}
-		previous := ruleExpiry(rules[rule])
-		if previous.IsZero() {
+		if errors.Is(err, resource.ErrPermanentRule) {
 			return time.Time{}, cli.Conflict.Errorf("the rule %s is permanent, so nothing was changed; to make it temporary, give the whole rule with expires= to 'jeton service update --rule'", rule)
 		}
-		resource.Set(rules[rule], "expires", timevalue.InstantText(expires))
-		resource.Set(settings, "allow", rules)
 		put, err := c.API.PutRecord(ctx, clientKind(g.kind), name, jetonclient.Fields(settings), jetonclient.Condition{IfMatch: current.ETag})
 		if !errors.Is(err, jetonclient.ErrConflict) {
 			g.warn(put.Warnings)
