@@ -471,7 +471,7 @@ func (e *estate) wantFindings(view, headline string, list finding.List) {
 			parts = append(parts, string(f.Severity), f.Title)
 		}
 		f.Command = "" // in JSON, the remedy has the command
-		parts = append(parts, f.Lines()...)
+		parts = append(append(parts, f.Lines()...), "runbook: jeton docs "+f.Code)
 	}
 	e.wantInOrder(view, slices.Compact(parts)...) // a title can be the whole cause
 	if shown := len(severities.FindAllString(view, -1)); shown != len(list) {
