@@ -115,8 +115,12 @@ func nodeTroubles(t *testing.T) (all []Facts) {
 	sources, _ := filepath.Glob("../problem/*.go") // the pattern is valid
 	for _, path := range sources {
 		for _, k := range kind.FindAllStringSubmatch(testkit.ReadFile(t, path), -1) {
-			all = append(all, Facts{Problems: []problem.Problem{{Code: k[1], Severity: Severity(strings.ToLower(k[2])), Title: k[3]}}})
+			all = append(all, Facts{Problems: []problem.Problem{{Code: k[1], Node: "node0", Severity: Severity(strings.ToLower(k[2])), Title: k[3]}}})
 		}
+	}
+	outage := service.Guards{OutageNodes: []string{"node0"}, MissingNodes: []string{"node0"}, Outages: []service.Outage{{Service: "shop/orders", NodeUntil: 1}}}
+	for _, facts := range append(all, Facts{}) { // an outage time can make a node's finding critical
+		all = append(all, Facts{Problems: facts.Problems, Guards: outage})
 	}
 	downtime := regexp.MustCompile(`p.Severity, p.Title = problem.Notice, "(.+)"`).FindStringSubmatch(testkit.ReadFile(t, "../clocks/solo.go"))
 	return append(all,

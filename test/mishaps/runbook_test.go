@@ -17,7 +17,8 @@ import (
 // lossWarning matches what a command says if revoked tokens may have returned.
 var lossWarning = regexp.MustCompile(`valid\s+again|Repeat every revocation`)
 
-// followRunbook does what docs/operate/damage.md and docs/operate/recovery.md say.
+// followRunbook makes the choices of docs/operate/damage.md and docs/operate/recovery.md. cmd/integration/processes
+// types the commands for a lost majority.
 func (c *cluster) followRunbook() error {
 	_ = c.saveBackup() // if a node still serves
 	hasMajority := len(c.serving()) > len(c.nodes)/2

@@ -123,6 +123,11 @@ func TestALostMajorityThatRestartedEmptyRejoins(t *testing.T) {
 	if chosen := o.choose(); chosen != node0 {
 		t.Fatalf("the procedure chooses %s", chosen.Name)
 	}
+	o.must(node0, "touch /var/lib/jeton/raft/newer-than-the-archive")
+	if o.try(node0, emptyNode).Code == 0 {
+		t.Fatal("a file that the archive lacks was deleted")
+	}
+	o.must(node0, "rm /var/lib/jeton/raft/newer-than-the-archive")
 	o.run(node0, emptyNode)
 	if o.try(node0, stopAndCopy).Code == 0 {
 		t.Error("repeating the copy overwrites the archive")

@@ -122,7 +122,7 @@ damaged backup is not kept.`,
 		download := func(to io.Writer) error {
 			written, err := c.API.SaveBackup(cli.Streaming(ctx), to, jetonclient.Secret(passphrase))
 			if written == 0 {
-				err = whySilent(ctx, c, err)
+				err = explainTimeout(ctx, c, err)
 			}
 			return c.ExplainedStream(err, written > 0)
 		}
@@ -134,9 +134,9 @@ damaged backup is not kept.`,
 	return cmd
 }
 
-// whySilent replaces a timeout by the reason why the node is not ready, if the node gives one. A node without a leader
-// waits longer for one than the command waits for the backup, so it looks frozen.
-func whySilent(ctx context.Context, c *cli.Client, err error) error {
+// explainTimeout replaces a timeout by the reason why the node is not ready, if the node gives one. A node waits longer
+// for a leader than the command waits for the backup, so it looks frozen.
+func explainTimeout(ctx context.Context, c *cli.Client, err error) error {
 	if network, ok := errors.AsType[net.Error](err); !ok || !network.Timeout() {
 		return err
 	}

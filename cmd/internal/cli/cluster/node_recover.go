@@ -48,7 +48,7 @@ If the disk is damaged, the command uses the newest intact snapshot or the state
 the node saved in raft.saved, and the log up to its first damaged entry. It prints how
 far the log can be trusted, and how far it once reached. Revocations after the trusted
 part are lost, so an intact node's disk or a newer backup may be better.
-See ` + damageRunbook + `.`,
+Step 7 of that procedure says how to choose.`,
 		Args: cobra.NoArgs,
 	}
 	output := cli.OutputFlag(cmd.Flags())
