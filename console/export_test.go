@@ -1,5 +1,7 @@
 package console
 
+import "regexp"
+
 // Patterns returns the method and the path of every page and form.
 func Patterns() []string {
 	all := []string{"GET " + root + "sign-in", "POST " + root + "sign-in"}
@@ -7,4 +9,12 @@ func Patterns() []string {
 		all = append(all, rt.patterns()...)
 	}
 	return all
+}
+
+// Wordings returns the pattern of each row of wordings, in order.
+func Wordings() (patterns []*regexp.Regexp) {
+	for _, w := range wordings {
+		patterns = append(patterns, w.pattern)
+	}
+	return patterns
 }

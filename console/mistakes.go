@@ -25,7 +25,8 @@ const anyRow = -1
 
 func (e *fieldError) Unwrap() error { return e.error }
 
-// inField says that err is about a field, unless it is a failure of the cluster. It returns nil for nil.
+// inField marks err as an error about a field. It returns nil if err is nil. Any error may be marked: the function refused
+// uses the mark only for the statuses 400 and 401, so a cluster failure stays at the top of the page.
 func inField(field string, err error) error { return inRow(field, anyRow, err) }
 
 // inRow is inField for a field that is repeated.

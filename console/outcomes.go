@@ -30,7 +30,8 @@ func (p servicePage) Outcome(c service.Calls) outcome {
 	return outcome{Calls: c}
 }
 
-// mayAdmit reports whether a rule names a caller who has the rule's roles. A service's owner may not see the real roles.
+// mayAdmit reports whether a rule could admit the caller, ignoring the rule's paths and expiry. It assumes that the caller
+// has the rule's roles, because the service's owner may lack permission to see the caller's real roles.
 func mayAdmit(rule service.Rule, caller string) bool {
 	rule.Paths, rule.Expires = nil, time.Time{}
 	policy := service.Compile(service.Service{Allow: map[string]service.Rule{"": rule}})

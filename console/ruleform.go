@@ -114,7 +114,7 @@ func (c *console) askAndSaveRules(r *request, rec record, settings resource.Sett
 	return c.saveRules(r, rec, settings, notice)
 }
 
-// saveRules stores a service's settings if it is still as rec has it.
+// saveRules stores a service's settings. It fails with a conflict if the service has changed since rec was read.
 func (c *console) saveRules(r *request, rec record, settings resource.Settings, notice string) (done, error) {
 	_, warnings, err := c.Security.Put(security.IfMatch(r.Context(), rec.ETag), r.who, rec.Kind, rec.Kind.Split(rec.Name), settings)
 	onPage := servicelint.Change(nil, *settings.(*service.Service))

@@ -9,9 +9,11 @@ import (
 	"jeton/internal/text/timevalue"
 )
 
-// The forms of a record accept a field of the type Rules, although pages edit one rule at a time. Each rule is a row: the
-// name, and a list of names or a time for each of the rule's fields. An empty value leaves its key out. A form without
-// rows leaves the rules as they are.
+// Pages edit one rule at a time (see ruleform.go), but an earlier release sent all rules in the record's form. Released
+// form fields must keep working, so this file still reads them.
+//
+// Each rule is a row of repeated fields: the rule's name, and a list of names or a time for each of the rule's keys. An
+// empty value omits its key. A form without rows leaves the rules unchanged.
 
 // Parts returns the fields of a rule, with their keys in a form.
 func (f field) Parts() (parts []field) {

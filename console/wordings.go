@@ -11,40 +11,80 @@ import (
 	"jeton/security"
 )
 
-// The errors of package security are written for the API, and have no field of a form. Most of them name their field
-// in brackets, as resource.Settings requires.
-
-// wordings has the messages that do not. $1 in a field stands for the pattern's group. The first match counts.
+// wordings maps error messages of package security to the form fields that they are about. The messages are written for
+// the API. Most name their field in brackets, as resource.Settings requires, and need no row here.
+//
+// The first matching row applies. Give each wording a separate row, without alternatives in its pattern, so that
+// TestEveryFormShowsAMistakeAtItsField can check that a refused form reaches every row.
 var wordings = []struct {
 	pattern *regexp.Regexp
-	fields  string
+	fields  string // separated by spaces, the likeliest first; $1 stands for the pattern's group
 }{
-	{regexp.MustCompile(`^the (name|value) of (a )?claim |are the same claim|^a trust of issuer|^this trust would admit`), "claims"},
-	{regexp.MustCompile(`^the name of (?:the|an?) ([a-z ]+?) must`), "$1"},
-	{regexp.MustCompile(`^the ([a-z ]+?) must be named like`), "$1"},
-	{regexp.MustCompile(`^service account (namespace|service)|^the \[\w+\] namespace is reserved`), "account"},
-	{regexp.MustCompile(`^(a service account|Role) description`), "description"},
-	{regexp.MustCompile(`^issuer \[.*\] does not exist`), "issuer"},
-	{regexp.MustCompile(`^the rule \[.*\] needs a different name`), "name"},
-	{regexp.MustCompile(`^the rule \[[\w-]*\]: \[methods\]`), "other_methods methods"},
-	{regexp.MustCompile(`^the rule \[[\w-]*\]:? [a-z ]*\[(\w+)\]`), "$1"},
-	{regexp.MustCompile(`^invalid \[rules\]: a value of \[username\]`), "rules usernames"},
-	{regexp.MustCompile(`^invalid \[rules\]: a value of \[metadata`), "rules claims"},
-	{regexp.MustCompile(`is not delegated to it$`), "account service"},
-	{regexp.MustCompile(`^it may not grant the role|^none of its delegations`), "roles more_roles"},
+	// Service accounts and delegation
+	{regexp.MustCompile(`^service account namespace `), "account"},
+	{regexp.MustCompile(`^service account service name `), "account"},
+	{regexp.MustCompile(`^the \[\w+\] namespace is reserved`), "account"},
+	{regexp.MustCompile(`^a service account description`), "description"},
+	{regexp.MustCompile(`^a service account may not have more than \d+ roles`), "roles more_roles"},
+	{regexp.MustCompile(`^the service account \[.*\] is not delegated to it`), "account service"},
+	{regexp.MustCompile(`^it may not grant the role`), "roles more_roles"},
+	{regexp.MustCompile(`^none of its delegations`), "roles more_roles"},
 
-	{regexp.MustCompile(`^invalid service token name|^service account token .* already exists`), "token"},
-	{regexp.MustCompile(`^a renewable token must expire|^the expiration must|^the cluster setting service_token|needs an expiration`), "days"},
+	// Tokens
+	{regexp.MustCompile(`^invalid service token name`), "token"},
+	{regexp.MustCompile(`^service account token \[.*\] already exists`), "token"},
+	{regexp.MustCompile(`^service account token \[.*\] has expired`), "days"},
+	{regexp.MustCompile(`^a renewable token must expire`), "days"},
+	{regexp.MustCompile(`^the expiration must`), "days"},
+	{regexp.MustCompile(`^the cluster setting service_token\.max_lifetime`), "days"},
 	{regexp.MustCompile(`^the previous secret of a token`), "hours"},
+	{regexp.MustCompile(`^a credential may not name more than \d+ roles`), "roles"},
 
-	{regexp.MustCompile(`^User names|^names of the form`), "user"},
-	{regexp.MustCompile(`^passwords? `), "password"},
-	{regexp.MustCompile(`^Role names|(more than|at most) \[?\d+\]? roles`), "role roles more_roles"},
-	{regexp.MustCompile(`^(An a|A)pplication name`), "application"},
+	// Issuers and trusts
+	{regexp.MustCompile(`^issuer \[.*\] does not exist`), "issuer"},
+	{regexp.MustCompile(`^the name of a claim must`), "claims"},
+	{regexp.MustCompile(`^the value of claim `), "claims"},
+	{regexp.MustCompile(`^\[.*\] are the same claim`), "claims"},
+	{regexp.MustCompile(`^the claim \[.*\] is not a valid JSON pointer`), "claims"},
+	{regexp.MustCompile(`^a trust of issuer`), "claims"},
+	{regexp.MustCompile(`^this trust would admit`), "claims"},
+
+	// Services. A rule's name is in brackets too, and must not be mistaken for a field.
+	{regexp.MustCompile(`^the rule \[.*\] needs a different name`), "name"},
+	{regexp.MustCompile(`^the rule \[[\w-]+\] must name \[accounts\]`), "accounts"},
+	{regexp.MustCompile(`^the rule \[[\w-]+\] has \[people\]`), "people"},
+	{regexp.MustCompile(`^the rule \[[\w-]+\]: \[accounts\]`), "accounts"},
+	{regexp.MustCompile(`^the rule \[[\w-]+\]: \[roles\]`), "roles"},
+	{regexp.MustCompile(`^the rule \[[\w-]+\]: \[people\]`), "people"},
+	{regexp.MustCompile(`^the rule \[[\w-]+\]: \[methods\]`), "other_methods methods"},
+	{regexp.MustCompile(`^the rule \[[\w-]+\]: \[paths\]`), "paths"},
+
+	// Users
+	{regexp.MustCompile(`^User names`), "user"},
+	{regexp.MustCompile(`^names of the form`), "user"},
+	{regexp.MustCompile(`^passwords must be at least`), "password"},
+	{regexp.MustCompile(`^passwords hashed with`), "password"},
+	{regexp.MustCompile(`^password must be specified`), "password"},
+	{regexp.MustCompile(`^password is missing`), "password"},
+	{regexp.MustCompile(`^a user may have at most \[\d+\] roles`), "roles more_roles"},
+
+	// Roles
+	{regexp.MustCompile(`^Role names`), "role roles"},
+	{regexp.MustCompile(`^Role description`), "description"},
+	{regexp.MustCompile(`^Application name`), "application"},
+	{regexp.MustCompile(`^An application name`), "application"},
 	{regexp.MustCompile(`^Application privilege`), "privileges"},
 	{regexp.MustCompile(`^invalid regular expression`), "resources manage grant"},
 	{regexp.MustCompile(`^unknown cluster privilege`), "cluster"},
 	{regexp.MustCompile(`^\[global\.service_account\.manage\]`), "manage grant"},
+
+	// Role mappings
+	{regexp.MustCompile(`^invalid \[rules\]: a value of \[username\]`), "rules usernames"},
+	{regexp.MustCompile(`^invalid \[rules\]: a value of \[metadata`), "rules claims"},
+
+	// The name of a token or of any kind of record
+	{regexp.MustCompile(`^the name of \w+ ([a-z ]+?) must`), "$1"},
+	{regexp.MustCompile(`^the ([a-z ]+?) must be named like`), "$1"},
 }
 
 // mistakesIn returns the reasons why package security has refused a form. text is the console's explanation of err.
