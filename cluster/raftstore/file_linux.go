@@ -13,9 +13,10 @@ func dropFromCache(file *os.File) {
 	}
 }
 
-// surelyLinked reports true only if an open file still has a name. Unlike os.Stat, it does not ask for the file's
-// times, which would make Linux store a new time at the next write.
-func surelyLinked(file *os.File) bool {
+// hasName reports whether an open file still has a name, and whether that is known. Unlike os.Stat, it does not ask
+// for the file's times, which would make Linux store a new time at the next write.
+func hasName(file *os.File) (named, known bool) {
 	var info unix.Statx_t
-	return unix.Statx(int(file.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_NLINK, &info) == nil && info.Nlink > 0
+	err := unix.Statx(int(file.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_NLINK, &info)
+	return info.Nlink > 0, err == nil && info.Mask&unix.STATX_NLINK != 0
 }

@@ -6,4 +6,4 @@ import "os"
 
 func dropFromCache(*os.File) {}
 
-func surelyLinked(*os.File) bool { return false }
+func hasName(*os.File) (named, known bool) { return false, false }

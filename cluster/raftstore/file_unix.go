@@ -9,7 +9,8 @@ import (
 
 func dropFromCache(*os.File) {}
 
-func surelyLinked(file *os.File) bool {
+func hasName(file *os.File) (named, known bool) {
 	var info syscall.Stat_t
-	return syscall.Fstat(int(file.Fd()), &info) == nil && info.Nlink > 0
+	err := syscall.Fstat(int(file.Fd()), &info)
+	return info.Nlink > 0, err == nil
 }

@@ -88,12 +88,22 @@ func (l *checkedLog) checkName() error {
 	switch named, err := os.Stat(l.path); {
 	case errors.Is(err, fs.ErrNotExist) && surelyLinked(l.file):
 		return l.fail(integrity.ErrMoved)
-	case errors.Is(err, fs.ErrNotExist):
+	case errors.Is(err, fs.ErrNotExist), err != nil && surelyDeleted(l.file): // the node may be unable to enter a new directory
 		return l.fail(integrity.ErrDeleted)
 	case err == nil && !os.SameFile(named, l.opened):
 		return l.fail(errors.New("it was replaced"))
 	}
 	return nil
+}
+
+func surelyLinked(file *os.File) bool {
+	named, known := hasName(file)
+	return known && named
+}
+
+func surelyDeleted(file *os.File) bool {
+	named, known := hasName(file)
+	return known && !named
 }
 
 // FirstIndex implements raft.LogStore.
