@@ -61,7 +61,8 @@ func (m Manual) RunbooksOf(code string) Manual {
 // Named returns every section that a name can mean. The name is PAGE, PAGE#ANCHOR, or an anchor alone, such as an
 // alert's name. PAGE is the end of a page's path, a link as the manual writes it, or a URL in a copy of the repository.
 func (m Manual) Named(name string) Manual {
-	name = strings.ToLower(strings.TrimRight(name, ".,;:)")) // the punctuation of the message that cites the name
+	name = name[strings.LastIndex(name, "(")+1:]             // a whole link may be pasted
+	name = strings.ToLower(strings.TrimRight(name, ".,;:)")) // so may the punctuation after a name
 	page, anchor, _ := strings.Cut(name, "#")
 	if anchor != "" {
 		return m.where(func(s Section) bool { return s.Anchor == anchor && (page == "" || isPage(page, s.Page)) })
@@ -80,10 +81,22 @@ func isPage(name, page string) bool {
 }
 
 // Search returns the sections that contain the text outside their subsections. It ignores letter case, line breaks
-// and Markdown's markup, so that a copied message or a sentence from a rendered page matches.
+// and Markdown's markup, so that a copied message or a sentence from a rendered page matches. Matching titles come
+// first, and the pages about Jeton's internals come last.
 func (m Manual) Search(text string) Manual {
 	text = searchable(text)
-	return m.where(func(s Section) bool { return strings.Contains(searchable(s.own), text) })
+	rank := func(s Section) int {
+		switch {
+		case strings.HasPrefix(s.Page, "docs/internals/"):
+			return 2
+		case strings.Contains(searchable(s.Title), text):
+			return 0
+		}
+		return 1
+	}
+	found := m.where(func(s Section) bool { return strings.Contains(searchable(s.own), text) })
+	slices.SortStableFunc(found, func(a, b Section) int { return rank(a) - rank(b) })
+	return found
 }
 
 var markup = strings.NewReplacer("`", "", "**", "")

@@ -38,7 +38,8 @@ func TestASectionIsFoundByEveryNameThatAnOperatorSees(t *testing.T) {
 	t.Parallel()
 	at := commandtest.NewTerminal(t)
 	for heading, names := range map[string][]string{
-		"## A full disk": {"docs/operate/disk.md#a-full-disk", "disk#a-full-disk", "../operate/disk.md#a-full-disk", "disk.md#a-full-disk;", "#a-full-disk", "a-full-disk"},
+		"## A full disk": {"docs/operate/disk.md#a-full-disk", "disk#a-full-disk", "../operate/disk.md#a-full-disk", "disk.md#a-full-disk;", "#a-full-disk", "a-full-disk",
+			"[a full disk](disk.md#a-full-disk)."},
 		"### JetonDiskLow": {
 			"disk_low", "DISK_LOW", "JetonDiskLow", "jetondisklow", "docs/operate/runbooks.md#jetondisklow",
 			"https://git.example.com/jeton/blob/main/docs/operate/runbooks.md#jetondisklow",
@@ -95,6 +96,8 @@ func TestANameThatTheManualLacksSaysWhatToTry(t *testing.T) {
 	at.Exits(exit.Usage, "docs tokens", "docs/call/tokens.md, docs/reference/tokens.md")
 	at.Exits(1, "docs no_leadr", "did you mean 'jeton docs no_leader'?")
 	at.Exits(1, "docs disk#no-such-section", "jeton docs docs/operate/disk.md")
+	at.Exits(1, "docs lost majority", "such as docs/operate/recovery.md#recover-from-a-lost-majority")
+	at.Exits(1, "docs ../monitoring/alerts.yml", "only the Markdown pages")
 	at.Exits(1, "docs ../../../etc/passwd", "jeton docs --search TEXT")
 	at.Exits(exit.NotFound, "docs a_later_code"+detailed, "this release's manual")
 	if o := at.Jeton("docs", "Tr0ub4dor&3-password"); o.Code != 1 || strings.Contains(o.Stderr, "Tr0ub4dor") {

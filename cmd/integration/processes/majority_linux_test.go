@@ -80,6 +80,7 @@ func TestALostMajorityThatWasEmptiedWhileItRanKeepsItsState(t *testing.T) {
 	o.must(node2, "cd /var/lib/jeton; touch raft.saved; find . -mindepth 1 -maxdepth 1 ! -name raft.saved -exec rm -rf {} +")
 	node1.WaitLogged("has saved its state")
 	node2.WaitLogged("only in memory")
+	o.awaitStatus(node1, "a majority of the voters: the data of this node is damaged")
 
 	o.run(node0, startStopped)
 	o.awaitStatus(node0, "the cluster has no leader", "data is damaged or empty")

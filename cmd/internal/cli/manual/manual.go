@@ -2,6 +2,7 @@
 package manual
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -28,7 +29,7 @@ is the name of a Prometheus alert.`,
   jeton docs recovery | less
   jeton docs docs/operate/disk.md#a-full-disk
   jeton docs --search 'no space left'`,
-		Args: cobra.MaximumNArgs(1),
+		Args: cobra.ArbitraryArgs, // several words name nothing, but the error can say where they occur
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			return manual.Read().Topics(), cobra.ShellCompDirectiveNoFileComp
 		},
@@ -44,7 +45,7 @@ is the name of a Prometheus alert.`,
 		case len(args) == 0:
 			return show(p, output, manual.Index)
 		}
-		return show(p, output, args[0])
+		return show(p, output, strings.Join(args, " "))
 	}
 	return cmd
 }
@@ -86,11 +87,7 @@ func show(p *cli.Program, output *cli.Choice, name string) error {
 // whyNotFound explains a name that means no section, or several. It does not repeat the name, which may be a secret.
 func whyNotFound(m manual.Manual, name string, candidates manual.Manual) error {
 	if len(candidates) > 0 {
-		var names []string
-		for _, s := range candidates {
-			names = append(names, s.Name())
-		}
-		return cli.UsageErrorf("that name is ambiguous; give one of %s", strings.Join(names, ", "))
+		return cli.UsageErrorf("that name is ambiguous; give one of %s", listed(candidates))
 	}
 	if page, _, hasAnchor := strings.Cut(name, "#"); hasAnchor && page != "" {
 		if pages := m.Named(page); len(pages) == 1 {
@@ -101,7 +98,21 @@ func whyNotFound(m manual.Manual, name string, candidates manual.Manual) error {
 	if meant := levenshtein.Nearest(name, m.Topics(), min(len(name)/3, 3)); meant != "" {
 		return cli.NotFound.Errorf(absent+"did you mean 'jeton docs %s'?", meant)
 	}
+	if path.Ext(name) != "" {
+		return cli.NotFound.Errorf(absent + "the program has only the Markdown pages that 'jeton docs' lists, and the archives and packages have the other files")
+	}
+	if found := m.Search(name); len(found) > 0 {
+		return cli.NotFound.Errorf(absent+"'jeton docs --search TEXT' lists the sections with that text, such as %s", listed(found[:min(len(found), 3)]))
+	}
 	return cli.NotFound.Errorf(absent + "search it with 'jeton docs --search TEXT', or list its pages with 'jeton docs'")
+}
+
+func listed(sections manual.Manual) string {
+	var names []string
+	for _, s := range sections {
+		names = append(names, s.Name())
+	}
+	return strings.Join(names, ", ")
 }
 
 func search(p *cli.Program, output *cli.Choice, text string) error {

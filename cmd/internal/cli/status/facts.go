@@ -2,9 +2,11 @@ package status
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	jetonclient "jeton/client"
@@ -45,7 +47,22 @@ func getFacts(ctx context.Context, c *cli.Client) (g gathered, err error) {
 		g.compareFiles(ctx, c)
 		record.ReadFacts(ctx, c, &g.Facts)
 	}
+	if err == nil && len(g.Members.Nodes) == 0 {
+		g.explainMissingMembers(ctx, c)
+	}
 	return g, err
+}
+
+// explainMissingMembers adds to the missing leader why the node knows no member. A damaged node says that only in its
+// readiness.
+func (g *gathered) explainMissingMembers(ctx context.Context, c *cli.Client) {
+	i := slices.IndexFunc(g.Facts.Problems, func(p problem.Problem) bool { return p.Is(problem.NoLeader) })
+	if i < 0 {
+		return
+	}
+	if why, ok := errors.AsType[*jetonclient.Error](c.API.Ready(ctx)); ok && why.Status == http.StatusServiceUnavailable {
+		g.Facts.Problems[i].Cause += ": " + strings.TrimPrefix(why.Reason, "cluster failed: ")
+	}
 }
 
 func nodeFacts(m jetonclient.Member) finding.Node {
