@@ -134,7 +134,7 @@ func TestAVoterWithAnEmptiedLogDoesNotPassForNew(t *testing.T) {
 		starting := s.begin(b)
 		time.Sleep(10 * time.Second) // several elections
 		story.WantStatus(t, http.StatusServiceUnavailable, c.Do(http.MethodGet, story.WhoAmI, "", s.revoked), "the revoked token at the node that missed it")
-		s.awaitText(c, "/readyz?verbose", "no leader: the data of", "is damaged or empty", runbook)
+		s.awaitText(c, "/readyz?verbose", "no leader: the data of", "is damaged or empty", "docs/operate/recovery.md#recover-from-a-lost-majority")
 		if status, why := starting.Readiness(); status != http.StatusServiceUnavailable || !strings.Contains(why, "damaged") || !starting.Alive() {
 			t.Errorf("the damaged node's readiness is %d %s", status, why)
 		}
