@@ -7,9 +7,15 @@ import (
 )
 
 // dropFromCache asks the kernel to forget the file's clean pages. It keeps those that are mapped.
+//
+// It also ends readahead for this descriptor. A recent Linux reads ahead in groups of pages, and fails each group as
+// a whole, so one bad page would make its intact neighbours unreadable.
 func dropFromCache(file *os.File) {
 	if raw, err := file.SyscallConn(); err == nil { // unlike Fd, it is safe while the store closes
-		_ = raw.Control(func(fd uintptr) { _ = unix.Fadvise(int(fd), 0, 0, unix.FADV_DONTNEED) })
+		_ = raw.Control(func(fd uintptr) {
+			_ = unix.Fadvise(int(fd), 0, 0, unix.FADV_RANDOM)
+			_ = unix.Fadvise(int(fd), 0, 0, unix.FADV_DONTNEED)
+		})
 	}
 }
 

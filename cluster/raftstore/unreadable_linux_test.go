@@ -1,8 +1,10 @@
 package raftstore
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -33,6 +35,24 @@ func TestAnUnreadableMetaPageIsDamageThatCostsOneWriteAtMost(t *testing.T) {
 			undo()
 		}
 		openDisk(t, disk.Dir)
+	})
+}
+
+// A recent Linux reads ahead in groups of pages, and fails a whole group if one of its pages is unreadable.
+func TestAnUnreadablePageCostsNoOtherPage(t *testing.T) {
+	onBtrfs(t, func(disk disktest.Disk, _ string) {
+		s := openDisk(t, disk.Dir)
+		appendEach(t, s, 21, 200)
+		must(t, s.Close())
+		path, size := filepath.Join(disk.Dir, logFile), os.Getpagesize()
+		for page := range len(testkit.ReadFile(t, path)) / size {
+			undo := disk.FailReads(t, path, int64(page*size))
+			_, _, loss := contentOf(t, disk.Dir)
+			if loss != nil && !strings.Contains(loss.Error(), fmt.Sprintf("page %d:", page)) {
+				t.Errorf("only page %d is unreadable, but %v", page, loss)
+			}
+			undo()
+		}
 	})
 }
 
