@@ -78,7 +78,7 @@ func TestEachProblemHasOneFindingThatNamesIt(t *testing.T) {
 			[]string{"critical: far is unhealthy", "warning: far has been late for some time"}},
 		{"there is no leader",
 			Facts{Problems: problem.FromHealth("this node cannot reach a leader. a is unreachable: it is down. the clock of c is ahead; use NTP", nil, map[string]string{"a": "silent", "b": "silent"})},
-			[]string{"critical: the cluster has no leader", "critical: a does not respond", "critical: b does not respond", "warning: the clock of c is wrong"}},
+			[]string{"critical: the cluster has no leader", "critical: a is unreachable", "critical: b is unreachable", "warning: the clock of c is wrong"}},
 		{"a dead node is being removed",
 			Facts{Problems: []problem.Problem{problem.Leaving.At("a", "", "")}, Guards: service.Guards{MissingNodes: []string{"a"}}},
 			[]string{"warning: a is leaving"}},

@@ -100,7 +100,7 @@ var (
 	StateLarge     = Kind{"state_large", Warning, "the state is nearly too large for a backup"}
 	BudgetLow      = Kind{"budget_low", Warning, "a namespace is running out of room"}
 
-	Unreachable = Kind{"node_unreachable", Critical, "NODE does not respond"}
+	Unreachable = Kind{"node_unreachable", Critical, "NODE is unreachable"}
 	Uncallable  = Kind{"node_uncallable", Critical, "NODE accepts no connections"}
 	Unrepaired  = Kind{"node_unrepaired", Critical, "NODE is damaged, and serves nothing"}
 	Rollback    = Kind{"rollback", Critical, "NODE reports a rollback"}

@@ -110,7 +110,7 @@ func TestThePageShowsThatANodeDiesAndComesBack(t *testing.T) {
 	b.signIn(leader)
 	b.sees("It can still lose 1 of its 3 nodes")
 	lost.Drop()
-	b.sees("no answer")
+	b.sees(lost.Name + " is unreachable")
 	b.sees("jeton node remove " + lost.Name)
 	lost.RestartAtSameAddress()
 	b.sees("It can still lose 1 of its 3 nodes")

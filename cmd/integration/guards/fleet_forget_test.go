@@ -97,7 +97,7 @@ func TestAnAdministratorDeclaresARemovedNodeDeadButNotItsGuards(t *testing.T) {
 		}
 		time.Sleep(lostAfter)
 		testkit.WantIn(s.T, s.finding("the guard of shop/orders"), "first start or remove "+crashed)
-		s.refuses("may be in contact with a node that does not respond", "fleet", "forget", s.fleet().Instances[0].ID)
+		s.refuses("may be in contact with a node that is unreachable", "fleet", "forget", s.fleet().Instances[0].ID)
 		s.Must("node", "remove", crashed)
 		forget := s.remedy("the removed node " + crashed)
 		s.as("shop").refuses("no instance that you manage", forget...)

@@ -150,7 +150,7 @@ var brokenEstates = []brokenEstate{
 	{
 		name: "a node is down", nodes: 3,
 		damage:   func(e *estate) { e.cluster.Nodes[2].Stop(); time.Sleep(absentAfter) },
-		severity: finding.Critical, title: "node2 does not respond", state: finding.Enforced,
+		severity: finding.Critical, title: "node2 is unreachable", state: finding.Enforced,
 		runbook: "start the node", alert: "JetonNodeDown",
 		advice: "start", repair: func(e *estate) { e.cluster.Nodes[2].RestartAtSameAddress() },
 	},

@@ -159,7 +159,7 @@ func TestALostMajorityOfTwoMachinesIsReplaced(t *testing.T) {
 	testkit.WantIn(t, o.shell(node0, "jeton status").Stderr, "run: jeton docs docs/operate/"+procedureLink)
 
 	o.run(node0, createFileUser)
-	o.awaitStatus(node0, "the cluster has no leader", "node1 does not respond", "node2 does not respond")
+	o.awaitStatus(node0, "the cluster has no leader", "critical: node1 is unreachable", "critical: node2 is unreachable")
 	o.wantShown(node0, showStatus)
 	runbook, _ := commandtest.RunbookOfAlert(t, "JetonNoLeader")
 	testkit.WantIn(t, commandtest.RunbookOfFinding(t, o.run(node0, showStatus), "the cluster has no leader"), runbook, procedureLink)

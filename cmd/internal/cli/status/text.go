@@ -50,7 +50,7 @@ func (s clusterStatus) text(c *cli.Client, shown selection) string {
 	s.writeVerdict(w)
 	t := cli.Table{Header: []string{"NODE", "ROLE", "STATE", "VERSION", "HTTP"}}
 	for _, n := range shown.nodes {
-		t.Rows = append(t.Rows, []string{n.Name, n.Role, n.State, n.Version, n.HTTPAddress})
+		t.Rows = append(t.Rows, []string{n.Name, n.Role, cli.MemberState(n.State), n.Version, n.HTTPAddress})
 	}
 	_ = t.Write(w) // a Builder cannot fail
 	if more := len(s.Nodes) - len(shown.nodes); more > 0 {

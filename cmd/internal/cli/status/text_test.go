@@ -39,7 +39,7 @@ func TestTheTextFitsAScreenAndNamesEveryKindOfFinding(t *testing.T) {
 				if strings.Count(short, "\n") > maxLines || strings.Count(whole, "\n") <= maxLines && short != whole {
 					t.Fatalf("%d nodes, %d expiring tokens and %d kinds of findings:\n%s", nodes, n-1, kinds, short)
 				}
-				testkit.WantIn(t, short, "silent")
+				testkit.WantIn(t, short, "unreachable")
 				for _, f := range s.Findings {
 					testkit.WantIn(t, short, f.Code)
 				}
