@@ -73,7 +73,7 @@ func (s *Service) beginCARotation(ctx context.Context, ca fsm.CA, held bool) err
 	case code == fsm.Unchanged:
 		return nil
 	case code == fsm.Exists:
-		return &NodeError{NodeConflict, "another rotation of the cluster's CA is in progress and must finish first; `jeton ca status` shows what it is waiting for, `jeton ca rotate` continues it if it is held"}
+		return &NodeError{NodeConflict, "another rotation of the cluster's CA is in progress and must finish first; `jeton ca status` shows what it is waiting for, `jeton ca rotate` continues it if it was only prepared"}
 	case code == fsm.NotFound:
 		return peer.ErrNoLeader
 	}

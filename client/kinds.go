@@ -263,7 +263,7 @@ type Service struct {
 	TokenHeader   string          // The only header that holds the credential, such as X-API-Key. The service then gets the caller's own Authorization.
 	Challenge     string          // With basic, a 401 offers only Basic, which clients such as git need.
 	CORSPreflight bool            // Lets the preflight requests of browsers pass without an identity.
-	Outage        string          // For how long cached callers keep passing while no node can decide, up to 24h. A revocation may then take that long to hold, and says so.
+	Outage        string          // For how long cached callers keep passing while no node can decide, up to 24h. A revocation may then need that long to take effect, and says so.
 	Public        []string        // Paths that need no credential.
 	Allow         map[string]Rule // The rules, by their names. A request passes if one of them admits it.
 

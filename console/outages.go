@@ -46,7 +46,7 @@ func (c *console) confirmEarlier(r *request, form string) (notice string) {
 		}
 	}
 	if err := c.Security.ConfirmRevocations(r.Context(), r.who, of); err != nil && as[*security.PermissionError](err) == nil {
-		return " Warning: the cluster has not confirmed that earlier revocations hold everywhere. Send the form again."
+		return " Warning: the cluster has not confirmed that earlier revocations have taken effect everywhere. Send the form again."
 	}
 	return ""
 }

@@ -128,7 +128,7 @@ func findingAbout(trouble string, group []Instance, missingNodes []string, now t
 	case trouble == Forgotten:
 		declared := func(i Instance) string { return Name(i) + " by " + i.ForgottenBy }
 		return Finding{Code: "declared_dead", Title: "declared dead", Note: true,
-			Cause: "for another " + left + ", revocations hold only if these are really dead, as declared: " + some(group, declared)}
+			Cause: "for another " + left + ", revocations take effect only if these are really dead, as declared: " + some(group, declared)}
 	case first.Kind == Cluster:
 		return Finding{Code: "outage_at_cluster", Title: "the previous cluster may still admit callers", Remedy: forget,
 			Cause: "revocations warn for another " + left + ", because after a recovery or a restore into a new cluster, guards and nodes " +

@@ -66,7 +66,7 @@ paths:
   /_jeton/revocations/_confirm:
     post:
       operationId: confirmRevocations
-      summary: Find out where earlier revocations may not hold yet
+      summary: Find out where earlier revocations may not have taken effect yet
       description: A team may do this too. It changes no record. A name that the caller may not see counts as `all`, and so do more than 200 names.
       x-privileges: [read_security]
       requestBody:
@@ -79,7 +79,7 @@ paths:
             all: {type: boolean, description: "Any revocation, such as that of an issuer's key."}
       responses:
         "200":
-          description: They hold everywhere, unless `X-Jeton-Pending` is set.
+          description: They have taken effect everywhere, unless `X-Jeton-Pending` is set.
           headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}
           schema: {$ref: Acknowledged}
   /_jeton/audit:

@@ -20,7 +20,7 @@ paths:
         Only the account with the service's name may do this, with a credential that is not bound to a
         service. A request with `end` needs no credential if `X-Jeton-Guard` has a session of this node. It also needs
         none if it is smaller than 16 KiB, and `forget` has a session about which revocations
-        still warn. The node holds a renewal for up to 500 ms, or until it recalls a loan.
+        still warn. The node keeps a renewal open for up to 500 ms, or until it recalls a loan.
       x-caller: &guard the service's account
       requestBody:
         required: true

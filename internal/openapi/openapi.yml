@@ -84,7 +84,7 @@ components:
 
   headers:
     Confirmed: {description: "After a revocation, how many members have applied it, such as `2/3`. The others refuse the credential too, unless `X-Jeton-Pending` is set.", schema: {type: string}}
-    Pending: {description: "The services at which a revocation may not hold yet, such as `shop/catalog;until=1767225840000`, separated by commas. `*` stands for further ones.", schema: {type: string}}
+    Pending: {description: "The services at which a revocation may not have taken effect yet, such as `shop/catalog;until=1767225840000`, separated by commas. `*` stands for further ones.", schema: {type: string}}
     Note: {description: "After revoking a credential of a service with automatic TLS, a sentence that says that its certificates stay valid.", schema: {type: string}}
     Warning: {description: "A sentence about the result, for example that a budget is 80% full, or that a node's latest uses are missing.", schema: {type: string}}
     Challenge: {description: "With a 401, the schemes that the node accepts, and why it refused a JWT.", schema: {type: string}}

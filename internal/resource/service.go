@@ -39,7 +39,7 @@ var Services = &Kind{
 			Menu: []Option{{"", "Bearer"}, {"basic", "Basic"}}},
 		{Key: "cors_preflight", Type: Bool, Level: 5, Help: "Lets the preflight requests of browsers pass without an identity.",
 			Label: "CORS preflights", Hint: "The preflight requests of browsers pass without an identity"},
-		{Key: "outage", Type: Word, Duration: true, Level: 5, Help: "For how long cached callers keep passing while no node can decide, up to `24h`. A revocation may then take that long to hold, and says so.",
+		{Key: "outage", Type: Word, Duration: true, Level: 5, Help: "For how long cached callers keep passing while no node can decide, up to `24h`. A revocation may then need that long to take effect, and says so.",
 			Usage: "`duration` for which a guard keeps admitting cached callers while Jeton is down, up to 24h (default none: it fails closed)",
 			Label: "Outage time", Hint: "Cached callers keep passing for this long while no node can decide, such as 1h"},
 		{Key: "public", Type: Names, OwnAdvice: true, Help: "Paths that need no credential.",

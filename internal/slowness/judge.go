@@ -122,10 +122,10 @@ func (j *Judge) judgeLinks(leader Member, followers []Member) {
 		case len(late) < max(minLate, len(h.polls)/lateShare):
 		case m.Voter && len(peers) > 0 && 2*len(repeatedly) >= len(peers):
 			maps.DeleteFunc(j.verdicts, func(id string, v verdict) bool { return id != leader.ID && !v.disk })
-			j.blameLink(leader, late[len(late)-1].At, fmt.Sprintf("most voters responded late or not at all to %s, one of them to %d of %d polls", leader.Name, len(late), len(h.polls)))
+			j.blameLink(leader, late[len(late)-1].At, fmt.Sprintf("most voters responded slowly or not at all to %s, one of them to %d of %d polls", leader.Name, len(late), len(h.polls)))
 		case j.hasBadLink(leader), len(late) < minLateAlone && !j.hasBadLink(m):
 		case 2*len(alike) < max(1, len(peers)) || j.hasBadLink(m):
-			cause := fmt.Sprintf("%s responded late or not at all to %d of the last %d polls of %s", m.Name, len(late), len(h.polls), leader.Name)
+			cause := fmt.Sprintf("%s responded slowly or not at all to %d of the last %d polls of %s", m.Name, len(late), len(h.polls), leader.Name)
 			if len(peers) == 0 {
 				cause += " (no third voter responds, so the fault may be at either of the two)"
 			}

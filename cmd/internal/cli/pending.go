@@ -91,7 +91,7 @@ func (c *Client) Confirm(ctx context.Context, r jetonclient.Revocations) error {
 // Gone returns the error of a command that cannot revoke something because it is gone, after Confirm.
 func (p *Program) Gone(ctx context.Context, c *Client, r jetonclient.Revocations, gone error) error {
 	if err := c.Confirm(ctx, r); err != nil && !IsStatus(err, http.StatusForbidden) {
-		p.Partialf("warning: cannot tell whether an earlier revocation holds everywhere, so repeat the command: %v", err)
+		p.Partialf("warning: cannot tell whether an earlier revocation has taken effect everywhere, so repeat the command: %v", err)
 	}
 	return gone
 }

@@ -6,7 +6,7 @@ replicas: 3
 # Whether pods with empty volumes may form a new cluster. Set it to false once the cluster exists.
 bootstrap: true
 
-# Holds the feature level, so that an upgrade can be rolled back; see docs/operate/upgrade.md. 0 means no limit.
+# Limits the feature level, so that an upgrade can be rolled back; see docs/operate/upgrade.md. 0 means no limit.
 maxFeatureLevel: 0
 
 image:

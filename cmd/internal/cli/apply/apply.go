@@ -137,7 +137,7 @@ func unconfirmed(err error) error {
 	if err == nil {
 		return nil
 	}
-	return cli.Uncertain.Errorf("the cluster matches the files, but has not confirmed that earlier revocations hold everywhere, so repeat the command: %w", err)
+	return cli.Uncertain.Errorf("the cluster matches the files, but has not confirmed that earlier revocations have taken effect everywhere, so repeat the command: %w", err)
 }
 
 func makePlan(ctx context.Context, p *cli.Program, cluster configAPI, o applyOptions) (*apply.Plan, error) {
