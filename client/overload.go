@@ -10,7 +10,7 @@ import (
 )
 
 // A client whose requests are slow must not answer with more requests and more handshakes, or a short pause of the
-// nodes becomes a lasting overload. docs/operate/overload.md has the rules.
+// nodes becomes a lasting overload. docs/internals/guard-protocol.md#queues-and-pacing has the rules.
 
 const (
 	// lateHeader marks the responses of a node that is behind with its work.
