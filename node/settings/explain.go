@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"jeton/internal/clustersettings"
+	"jeton/internal/system/machine"
 	"jeton/internal/text/levenshtein"
 )
 
@@ -56,10 +57,10 @@ func looksLikeSetting(name string) (meant string, looks bool) {
 	if strings.HasPrefix(upper, variablePrefix) {
 		return upper, true
 	}
-	if setting, ok := strings.CutPrefix(name, "ES_SETTING_"); ok {
+	if setting, ok := strings.CutPrefix(machine.VariableName(name), "ES_SETTING_"); ok {
 		return variablePrefix + strings.ReplaceAll(setting, "__", "_"), true // there __ is an underscore
 	}
-	if name == "ES_PATH_CONF" {
+	if machine.VariableName(name) == "ES_PATH_CONF" {
 		return "JETON_PATH_CONF", true
 	}
 	group, _, dotted := strings.Cut(name, ".")

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 )
 
 // Bounds that keep a few placeholders from expanding to more than fits in memory.
@@ -35,7 +36,7 @@ func (all *sources) expandPlaceholders(file source, environ []string, hostname f
 	p := placeholders{all, map[string]string{}, hostname, map[string]bool{}, map[string]bool{}}
 	for _, e := range environ {
 		name, text, _ := strings.Cut(e, "=")
-		p.variables[name] = localfile.Text(text)
+		p.variables[machine.VariableName(name)] = localfile.Text(text)
 	}
 	for name, text := range file.values {
 		if all.origin[name] == file.origin(name) && strings.Contains(text, "${") {
@@ -139,11 +140,12 @@ func closingBrace(text string) int {
 // as unset, as it does everywhere in the settings.
 func (p *placeholders) resolve(placeholder string, depth int) (string, error) {
 	name, fallback, hasFallback := strings.Cut(placeholder, ":")
-	if value := p.variables[name]; value != "" {
-		p.used[name] = true
+	variable := machine.VariableName(name)
+	if value := p.variables[variable]; value != "" {
+		p.used[variable] = true
 		return value, nil
 	}
-	if name == "HOSTNAME" { // shells set it without exporting it, and systemd does not set it
+	if variable == "HOSTNAME" { // shells set it without exporting it, and systemd does not set it
 		if host, err := p.hostname(); err == nil {
 			return host, nil
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 	"jeton/internal/text/timevalue"
 )
 
@@ -44,7 +45,7 @@ func readSources(configDir string, overrides, environ []string, hostname func() 
 	if err != nil {
 		return nil, err
 	}
-	unknown = slices.DeleteFunc(unknown, func(name string) bool { return used[name] })
+	unknown = slices.DeleteFunc(unknown, func(name string) bool { return used[machine.VariableName(name)] })
 	all.warnings = append(ignoredVariables(unknown), all.warnings...)
 	return all, nil
 }
@@ -173,8 +174,9 @@ func readEnvironment(environ []string, others ...source) (variables source, unkn
 	for _, e := range environ {
 		name, text, _ := strings.Cut(e, "=")
 		text = localfile.Text(text)
-		switch setting := cmp.Or(providerSettingOf(name, others), settings[name]); {
-		case text == "" || reservedVariable(name):
+		variable := machine.VariableName(name)
+		switch setting := cmp.Or(providerSettingOf(variable, others), settings[variable]); {
+		case text == "" || reservedVariable(variable):
 		case setting != "":
 			values[setting] = text
 		default:

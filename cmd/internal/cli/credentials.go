@@ -99,7 +99,7 @@ func (p *Program) EmptyVariable() string {
 
 // isSet reports whether the environment has a variable, which may be empty.
 func (p *Program) isSet(name string) bool {
-	return slices.ContainsFunc(p.Environ, func(e string) bool { return strings.HasPrefix(e, name+"=") })
+	return slices.ContainsFunc(p.Environ, machine.SetsVariable(name))
 }
 
 func (f ClientFlags) givesCredential() bool { return f.token+f.TokenFile+f.user+f.PasswordFile != "" }

@@ -147,7 +147,7 @@ func (p *Program) Group(cmd *cobra.Command, commands ...*cobra.Command) *cobra.C
 func (p *Program) Getenv(name string) string {
 	value := ""
 	for _, e := range p.Environ {
-		if text, ok := strings.CutPrefix(e, name+"="); ok {
+		if text, ok := machine.CutVariable(e, name); ok {
 			value = localfile.Text(text)
 		}
 	}

@@ -51,7 +51,7 @@ func (p *Program) SessionDir() (string, error) {
 	case filepath.IsAbs(p.Getenv("XDG_CONFIG_HOME")):
 		base, below = p.Getenv("XDG_CONFIG_HOME"), ""
 	case runtime.GOOS == "windows":
-		base, below = cmp.Or(p.Getenv("APPDATA"), p.Getenv("AppData")), ""
+		base, below = p.Getenv("APPDATA"), ""
 	case runtime.GOOS == "darwin":
 		below = "Library/Application Support"
 	}

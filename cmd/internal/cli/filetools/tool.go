@@ -13,6 +13,7 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 	"jeton/internal/text/shell"
 	"jeton/node/settings"
 	"jeton/security/userfile"
@@ -37,7 +38,7 @@ func findToolConfig(p *cli.Program, cmd *cobra.Command, c cli.ConfigFlags) (warn
 	hasLocal := cli.Exists(local) && (hasJetonFiles(local) || !cli.Exists(p.ESHomeConfigDir()))
 	switch dir := p.Getenv("ES_PATH_CONF"); {
 	case dir != "" && (byToolName || cmd.Name() == "reset-password" || !hasLocal):
-		others := slices.DeleteFunc(slices.Clone(p.Environ), func(e string) bool { return strings.HasPrefix(e, "ES_PATH_CONF=") })
+		others := slices.DeleteFunc(slices.Clone(p.Environ), machine.SetsVariable("ES_PATH_CONF"))
 		p.Environ = append(others, "JETON_PATH_CONF="+dir)
 	case byToolName && !hasLocal && cli.Exists(packageConfigDir):
 		p.Environ = append(slices.Clip(p.Environ), "JETON_PATH_CONF="+packageConfigDir)
