@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -82,7 +81,7 @@ const maxFile = 4 << 20
 
 // readText reads a file as editors and shells save it: in UTF-8 or UTF-16, and with any line endings.
 func readText(path string) (string, error) {
-	file, err := os.Open(path)
+	file, err := openWhenFree(path)
 	if err != nil {
 		return "", err
 	}

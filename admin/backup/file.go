@@ -115,14 +115,14 @@ func readBack(f *os.File) (Meta, error) {
 func publish(from, to string, replace bool) error {
 	name := os.Link
 	if replace {
-		name = os.Rename
+		name = localfile.Rename
 	}
 	err := name(from, to)
 	if errors.Is(err, os.ErrExist) {
 		return fmt.Errorf("%s: %w", to, ErrFileExists)
 	}
 	if err != nil && !replace { // a file system without links
-		err = os.Rename(from, to)
+		err = localfile.Rename(from, to)
 	}
 	if errors.Is(err, syscall.EBUSY) { // mounted by itself
 		return overwrite(from, to)

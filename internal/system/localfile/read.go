@@ -27,7 +27,7 @@ func Read(path string) ([]byte, error) {
 // ReadUpTo returns the content of a file of at most limit bytes. Unlike Read, it also reads
 // a pipe, such as a shell's <(command).
 func ReadUpTo(path string, limit int) ([]byte, error) {
-	f, err := os.Open(path)
+	f, err := openWhenFree(path)
 	if err != nil {
 		return nil, err
 	}

@@ -90,7 +90,7 @@ func (r *Reserved) Commit(data []byte) (savedIn string, err error) {
 	if unlock, err := Lock(r.target); err == nil {
 		defer unlock()
 	}
-	if err := os.Rename(f.Name(), r.target); err != nil {
+	if err := Rename(f.Name(), r.target); err != nil {
 		return f.Name(), errors.Unwrap(err) // the cause of the *os.LinkError
 	}
 	return r.target, SyncName(r.target)

@@ -128,7 +128,7 @@ func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, 
 	if err := f.Close(); err != nil {
 		return false, err
 	}
-	err = os.Rename(f.Name(), target)
+	err = Rename(f.Name(), target)
 	if errors.Is(err, syscall.EBUSY) { // the file itself is a mount point
 		if !orInPlace {
 			return false, errMountPoint
@@ -139,6 +139,16 @@ func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, 
 		return false, err
 	}
 	return true, SyncName(target)
+}
+
+// Rename is os.Rename for a file that other programs read. On Windows, it waits briefly for them to close
+// the file. After an error, both files are unchanged.
+func Rename(from, to string) error {
+	err := retryWhileBusy(func() error { return os.Rename(from, to) })
+	if link, ok := errors.AsType[*os.LinkError](err); ok && mayBeBusy(err) {
+		link.Err = fmt.Errorf("%w (if another program has the file open, close it there; otherwise check the file's permissions and its read-only attribute)", link.Err)
+	}
+	return err
 }
 
 func cannotCreateIn(dir string, err error) error {

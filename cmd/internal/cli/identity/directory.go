@@ -194,7 +194,7 @@ func (d *directory) finish(p *cli.Program, urls []string, cas trust, cluster rec
 }
 
 func (d *directory) rename(from, to string) error {
-	if err := os.Rename(d.file(from), d.file(to)); err != nil {
+	if err := localfile.Rename(d.file(from), d.file(to)); err != nil {
 		return err
 	}
 	return localfile.SyncDir(d.path)
