@@ -54,14 +54,14 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 # The suites that a plain `go test` leaves out; see testkit.Suite. `make model SUITES=large` adds one.
 export SUITES
 override SUITES := $(sort slow $(SUITES))
-ageing compose-test damage exhaustive fleet gray install-test memory mishaps releases soak: override SUITES += $@
+ageing compose-test damage exhaustive fleet gray install-test memory mishaps releases soak windows: override SUITES += $@
 release-test: override SUITES += $@ install-test
 memory: override SUITES += compose-test
 
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods ageing memory mishaps gray load scale figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin windows faults fleet floods ageing memory mishaps gray load scale figures fuzz bench vuln image package release publish release-test workflows package-test install-test compose compose-test chart kubernetes releases golden
 
 # A line that begins with ##@ is the title of the targets below it.
 help:
@@ -289,6 +289,10 @@ console: ## the browser console, in Chromium
 # On Debian: apt install chromium nginx glewlwyd sqlite3. With -v, so that a skip is seen.
 signin: ## people sign in at Glewlwyd and zitadel/oidc, in Chromium and with jeton login, behind nginx
 	cd test/signin && $(GO) vet . && $(GO) test -v -count 1 -timeout $(TIMEOUT) .
+
+# Not a part of check. On Debian: apt install wine wine64 binutils-mingw-w64-x86-64. With -v, so that a skip is seen.
+windows: ## the Windows build under Wine: STORY=Renewal runs a part; docs/start/windows.md
+	cd test && $(GO) test ./windows -vet=off -v -count 1 -timeout $(TIMEOUT) -run 'Windows/($(STORY))'
 
 ##@ Measurements
 

@@ -30,9 +30,10 @@ const (
 	Release    Suite = "release-test"
 	Releases   Suite = "releases"
 	Soak       Suite = "soak"
+	Windows    Suite = "windows"
 )
 
-var suites = []Suite{Slow, Large, Ageing, Compose, Damage, Exhaustive, Fleet, Gray, Install, Memory, Mishaps, Release, Releases, Soak}
+var suites = []Suite{Slow, Large, Ageing, Compose, Damage, Exhaustive, Fleet, Gray, Install, Memory, Mishaps, Release, Releases, Soak, Windows}
 
 // Chosen reports whether SUITES names the suite. It panics at an unknown name, because a run with a
 // misspelled suite would pass without that suite's tests.
