@@ -92,9 +92,9 @@ func backupSaveCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 tokens, issuers, trusts, services and settings. Any node can make it, and asks the leader for
 the latest state first.
 
-Only you can read the file: it contains hashes of passwords and tokens. It contains
-the key of the cluster's CA only with --passphrase-file, encrypted. An incomplete or
-damaged backup is not kept.`,
+The file contains hashes of passwords and tokens, so it gets mode 0600. On Windows, it
+inherits its directory's ACL instead: see 'jeton docs windows'. It contains the key of the
+cluster's CA only with --passphrase-file, encrypted. An incomplete or damaged backup is not kept.`,
 		Args: cobra.ExactArgs(1),
 	}
 	cmd.Flags().StringVar(&passphraseFile, "passphrase-file", "", passphraseUsage)
