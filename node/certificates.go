@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"regexp"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -265,13 +266,16 @@ func hostsOf(s settings.Settings) []string {
 	return hosts
 }
 
+// dnsName matches the names that a certificate can hold. A node's name may be any text, such as Büro-PC.
+var dnsName = regexp.MustCompile(`^[\w.-]+$`)
+
 // usableHost reports whether a certificate can be issued for the name.
 func usableHost(h string) bool {
 	if net.ParseIP(h) != nil {
 		return true
 	}
 	c := x509.Certificate{DNSNames: []string{h}}
-	return c.VerifyHostname(h) == nil
+	return dnsName.MatchString(h) && c.VerifyHostname(h) == nil
 }
 
 // certificateTick is how often a node checks its certificates. Most checks only compare
