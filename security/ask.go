@@ -49,8 +49,8 @@ const AskTimeout = 2 * time.Second
 // Topics returns the handlers of requests from other nodes.
 func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]byte, error) {
 	return map[string]func(context.Context, []byte) ([]byte, error){
-		topicFileTokens: func(_ context.Context, account []byte) ([]byte, error) {
-			return json.Marshal(s.files.Current().Names(string(account)))
+		topicFileTokens: func(ctx context.Context, account []byte) ([]byte, error) {
+			return json.Marshal(s.files.Fresh(ctx).Names(string(account)))
 		},
 		filecompare.Topic:  s.directory.fileDigests,
 		topicFileValue:     s.hasFileValue,

@@ -266,7 +266,7 @@ func (s *Service) MatchingCredentials(ctx context.Context, who Identity, namespa
 		c.FileTokens, c.Nodes = s.gatherFileTokens(ctx, principal)
 	} else {
 		c.Nodes = NodesHeader{Total: 1, Successful: 1}
-		for _, name := range s.files.Current().Names(principal) {
+		for _, name := range s.files.Fresh(ctx).Names(principal) {
 			c.FileTokens = append(c.FileTokens, FileToken{Name: name, Nodes: []string{c.NodeName}})
 		}
 	}

@@ -2,6 +2,7 @@ package localfile
 
 import (
 	"bytes"
+	"context"
 	"log/slog"
 	"path/filepath"
 	"sync"
@@ -38,6 +39,9 @@ type Follower struct {
 
 	unreadable atomic.Bool
 
+	// Receiving from catchUp requests a read. The received channel is closed once no second read is due.
+	catchUp chan chan struct{}
+
 	stop chan struct{}
 	once sync.Once
 	done chan struct{}
@@ -65,6 +69,7 @@ func follow(path string, log *slog.Logger, changed func(data []byte), pace pace)
 		path:    path,
 		log:     log.With("path", path),
 		changed: changed,
+		catchUp: make(chan chan struct{}),
 		stop:    make(chan struct{}),
 		done:    make(chan struct{}),
 	}
@@ -86,16 +91,43 @@ func (f *Follower) Close() {
 // Unreadable reports whether the last read failed.
 func (f *Follower) Unreadable() bool { return f.unreadable.Load() }
 
+// catchUpTimeout keeps a hung disk, or a file that never stops changing, from blocking the callers of CatchUp.
+const catchUpTimeout = time.Second
+
+// CatchUp waits until the changes that were made before the call have been reported, for at most a second.
+func (f *Follower) CatchUp(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
+	select {
+	case caughtUp := <-f.catchUp:
+		select {
+		case <-caughtUp:
+		case <-ctx.Done():
+		}
+	case <-f.done:
+	case <-ctx.Done():
+	}
+}
+
 func (f *Follower) run(w *watch, pace pace) {
 	defer close(f.done)
 	defer w.close()
 	tick := time.NewTicker(pace.poll)
 	defer tick.Stop()
 	var settled <-chan time.Time // nil if no read is due
+	caughtUp := make(chan struct{})
 	for {
+		if settled == nil {
+			close(caughtUp)
+			caughtUp = make(chan struct{})
+		}
 		select {
 		case <-f.stop:
 			return
+		case f.catchUp <- caughtUp:
+			if settled == nil && !f.look() {
+				continue
+			}
 		case <-settled:
 			settled = nil
 			if !f.look() {

@@ -5,7 +5,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"jeton/internal/testing/testkit"
@@ -248,4 +250,49 @@ func TestNothingIsReportedAfterClose(t *testing.T) {
 	if len(f.contents) != 0 {
 		t.Error("reported")
 	}
+}
+
+func TestCatchUpReportsAChangeThatNobodyHasNoticedYet(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "file")
+		s := followed(t, path, pace{poll: time.Hour, settle: 100 * time.Millisecond})
+		s.expect(absent)
+		put(t, path, "new")
+		s.CatchUp(t.Context())
+		if len(s.contents) != 1 {
+			t.Fatal("CatchUp returned before the change was reported")
+		}
+		s.expect("new")
+
+		began := time.Now()
+		s.CatchUp(t.Context())
+		s.Close()
+		s.CatchUp(t.Context())
+		if waited := time.Since(began); waited > 0 {
+			t.Errorf("without a change, CatchUp waited for %s", waited)
+		}
+	})
+}
+
+func TestCatchUpGivesUpOnAFileThatKeepsChanging(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "file")
+		s := followed(t, path, pace{poll: time.Hour, settle: 100 * time.Millisecond})
+		s.expect(absent)
+		put(t, path, "half")
+		began := time.Now()
+		var waited time.Duration
+		var caller sync.WaitGroup
+		caller.Go(func() {
+			s.CatchUp(t.Context())
+			waited = time.Since(began)
+		})
+		for range 40 {
+			time.Sleep(33 * time.Millisecond)
+			appendTo(t, path, " and more")
+		}
+		if caller.Wait(); waited != catchUpTimeout || len(s.contents) > 0 {
+			t.Errorf("CatchUp waited for %s, and %d unfinished writes were reported", waited, len(s.contents))
+		}
+	})
 }

@@ -1,6 +1,7 @@
 package localfile
 
 import (
+	"context"
 	"log/slog"
 	"sync/atomic"
 
@@ -32,6 +33,12 @@ func FollowParsed[T any](on machine.Machine, path string, log *slog.Logger, pars
 
 // Current returns the current value, never nil.
 func (l *Latest[T]) Current() *T { return l.current.Load() }
+
+// Fresh is Current after Follower.CatchUp, so its value includes the edit of a command that has just ended.
+func (l *Latest[T]) Fresh(ctx context.Context) *T {
+	l.follower.CatchUp(ctx)
+	return l.Current()
+}
 
 // Invalid returns the invalid lines of the content that was last read.
 func (l *Latest[T]) Invalid() InvalidLines { return *l.invalid.Load() }
