@@ -14,6 +14,7 @@ import (
 	"jeton/cluster/formation"
 	"jeton/cluster/peer"
 	"jeton/internal/integrity"
+	"jeton/internal/system/errno"
 	"jeton/internal/system/localfile"
 )
 
@@ -77,6 +78,9 @@ func (n *Node) requestJoin(ctx context.Context, t peer.JoinToken, self peer.Node
 		var notYet *peer.NotYet
 		if errors.As(err, &refusal) || errors.As(err, &notYet) && time.Since(began) > joinPatience {
 			return joined, fmt.Errorf("the cluster refused this node: %w", err)
+		}
+		if errors.Is(err, errno.ECONNREFUSED) && len(LocalOnlyAddresses(t.Encode())) == len(t.Addresses) {
+			err = fmt.Errorf("%w; if the cluster runs on a different machine, start its nodes with an address such as -E network.host=_site_, and create another token", err)
 		}
 		n.log.Warn("cannot join the cluster yet; trying again", "in", wait.String(), "error", err)
 		select {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"jeton/cluster"
 	"jeton/cluster/peer"
@@ -414,6 +415,20 @@ func TestLocalOnlyAddressesOfAJoinTokenAreFound(t *testing.T) {
 		token := peer.JoinToken{CA: "ca", ID: "id", Secret: "secret", Addresses: slices.Concat(elsewhere, here)}
 		if got := node.LocalOnlyAddresses(token.Encode()); !slices.Equal(got, here) {
 			t.Errorf("%v, want %v", got, here)
+		}
+	})
+}
+
+// On a different machine, nothing listens at the loopback addresses of a token.
+func TestANodeExplainsAJoinTokenThatIsOnlyForTheClustersMachine(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 1)
+		token := c.JoinToken()
+		c.Nodes[0].Stop()
+		err := c.Prepare("remote").TryStartFor(time.Second, token)
+		if err == nil || !strings.Contains(err.Error(), "if the cluster runs on a different machine, start its nodes with an address") {
+			t.Errorf("got %v", err)
 		}
 	})
 }

@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"encoding/base64"
+	"strings"
 	"testing"
 
 	"jeton/cmd/internal/commandtest"
@@ -15,9 +16,9 @@ const members = `{"cluster_name":"jeton","consistency":"lease","level":1,"nodes"
 func TestNodeListIsATableOrJSON(t *testing.T) {
 	a := commandtest.NewStub(t, map[string]string{"GET /_jeton/nodes": members})
 	a.Run(t, "node", "list").Expect(t, exit.OK, ""+
-		"NAME   ROLE      STATE   LAG  CONTACT  VERSION  TRANSPORT       HTTP            CERTIFICATE  ID\n"+
-		"node0  voter     leader  0    120ms    1.0.0    127.0.0.1:9300  127.0.0.1:9200  2031-01-02   a1\n"+
-		"node1  nonvoter  silent  -    1m1s     -        127.0.0.1:9301  127.0.0.1:9201  -            b2\n", "")
+		"NAME   ROLE      STATE        LAG  CONTACT  VERSION  TRANSPORT       HTTP            CERTIFICATE  ID\n"+
+		"node0  voter     leader       0    120ms    1.0.0    127.0.0.1:9300  127.0.0.1:9200  2031-01-02   a1\n"+
+		"node1  nonvoter  unreachable  -    1m1s     -        127.0.0.1:9301  127.0.0.1:9201  -            b2\n", "")
 	a.Run(t, "node", "list", "-o", "json").Expect(t, exit.OK, `{
   "cluster_name": "jeton",
   "nodes": [
@@ -79,6 +80,16 @@ func TestJoinTokenWarnsOfAddressesThatOtherMachinesCannotReach(t *testing.T) {
 	token := "jeton1." + base64.RawURLEncoding.EncodeToString([]byte(`{"ca":"ca","id":"id","secret":"secret","addr":["127.0.0.1:9300","10.0.0.7:9300"]}`))
 	a := commandtest.NewStub(t, map[string]string{"POST /_jeton/join_token": `{"join_token":"` + token + `","expires":"2030-01-02T03:04:05Z"}`})
 	a.Run(t, "node", "join-token").Expect(t, exit.OK, token+"\n", "warning: other machines cannot connect to 127.0.0.1:9300. ")
+}
+
+func TestJoinTokenOfAClusterOnThisMachineNeedsNoWarning(t *testing.T) {
+	token := "jeton1." + base64.RawURLEncoding.EncodeToString([]byte(`{"ca":"ca","id":"id","secret":"secret","addr":["127.0.0.1:9300","127.0.0.1:9301"]}`))
+	a := commandtest.NewStub(t, map[string]string{"POST /_jeton/join_token": `{"join_token":"` + token + `","expires":"2030-01-02T03:04:05Z"}`})
+	o := a.Run(t, "node", "join-token")
+	o.Expect(t, exit.OK, token+"\n", ", and only on this machine\n")
+	if strings.Contains(o.Stderr, "warning") {
+		t.Errorf("it printed %s", o.Stderr)
+	}
 }
 
 func TestMembersAreChangedByName(t *testing.T) {

@@ -3,7 +3,6 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	jetonclient "jeton/client"
+	"jeton/cluster/peer"
 	"jeton/cmd/internal/cli"
 	"jeton/httpapi/response"
 	"jeton/node"
@@ -59,7 +59,7 @@ STATE is one of:
     catching_up  is behind the leader's log
     settling     has caught up, and becomes a voter soon
     unwell       answers, but is not healthy
-    silent       does not answer
+    unreachable  is down, or cannot be reached; "silent" in JSON
     uncallable   runs, but other nodes cannot connect to it: check its
                  transport.publish_host and the firewall
     leaving      is being removed
@@ -104,7 +104,7 @@ func memberTable(members []jetonclient.Member) cli.Table {
 		if m.CertificateExpires != nil {
 			certificate = day(*m.CertificateExpires)
 		}
-		t.Rows = append(t.Rows, []string{m.Name, m.Role, m.State, lag, contact, m.Version, m.TransportAddress, m.HTTPAddress, certificate, m.ID})
+		t.Rows = append(t.Rows, []string{m.Name, m.Role, cli.MemberState(m.State), lag, contact, m.Version, m.TransportAddress, m.HTTPAddress, certificate, m.ID})
 	}
 	return t
 }
@@ -138,13 +138,26 @@ to stdout:
 			return c.Explained(err)
 		}
 		answer := response.JoinToken{Value: token.Reveal(), Expires: expires}
-		fmt.Fprintf(p.Stderr, "valid for one node, until %s\n", answer.Expires.Local().Format(time.RFC3339))
-		if here := node.LocalOnlyAddresses(answer.Value); len(here) > 0 {
-			fmt.Fprintf(p.Stderr, "warning: other machines cannot connect to %s. To let them join, start that node with an address of its machine, such as -E network.host=_site_, and create another token\n", strings.Join(here, ", "))
-		}
+		describeJoinToken(p, answer, cli.IsLoopback(c.Base().Hostname()))
 		return p.Print(output, answer, cli.Text(cli.Visible(answer.Value)+"\n"))
 	})
 	return cmd
+}
+
+// describeJoinToken says where a token works. A whole cluster on the user's own machine is no mistake, so it gets
+// no warning. A node that tries such a token on a different machine explains its failure itself.
+func describeJoinToken(p *cli.Program, token response.JoinToken, clusterIsHere bool) {
+	valid := "valid for one node, until " + token.Expires.Local().Format(time.RFC3339)
+	parsed, _ := peer.ParseJoinToken(token.Value) // a token of a later format gets no advice
+	switch local := node.LocalOnlyAddresses(token.Value); {
+	case len(local) == 0:
+		p.Notef("%s", valid)
+	case clusterIsHere && len(local) == len(parsed.Addresses):
+		p.Notef("%s, and only on this machine", valid)
+	default:
+		p.Notef("%s", valid)
+		p.Notef("warning: other machines cannot connect to %s. To let them join, start that node with an address of its machine, such as -E network.host=_site_, and create another token", strings.Join(local, ", "))
+	}
 }
 
 func nodePromoteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
