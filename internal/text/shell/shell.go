@@ -64,3 +64,9 @@ func special(r rune) bool {
 	alphanumeric := 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9'
 	return !alphanumeric && !strings.ContainsRune("_@%+=:,./-", r)
 }
+
+// QuotePowerShell returns s as a string literal of PowerShell. It always adds quotes, because an
+// assignment would run a bare word. PowerShell also ends a literal at a typographic quote.
+func QuotePowerShell(s string) string {
+	return "'" + strings.NewReplacer("'", "''", "‘", "‘‘", "’", "’’", "‚", "‚‚", "‛", "‛‛").Replace(s) + "'"
+}

@@ -41,3 +41,11 @@ func TestOperandsAreNeverTakenForFlags(t *testing.T) {
 		}
 	}
 }
+
+func TestPowerShellQuotesDoubleEveryKindOfSingleQuote(t *testing.T) {
+	for word, want := range map[string]string{"": "''", `C:\$a "b"`: `'C:\$a "b"'`, "it's": "'it''s'", "Ann’s ‘PC": "'Ann’’s ‘‘PC'"} {
+		if got := QuotePowerShell(word); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

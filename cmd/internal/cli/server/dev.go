@@ -60,7 +60,8 @@ cluster port.
 It prints each node's config directory, and a command that joins a further node as a
 separate process. That node gets the settings in node0's jeton.yml, and those of -E. The
 next 'jeton dev' with the same --data starts it too, unless it is still running.
-The export line sets DEV_DIR to the directory that holds all nodes.
+The export line sets DEV_DIR to the directory that holds all nodes, and adds this machine
+to no_proxy. On Windows, the lines are for PowerShell, except in Git Bash.
 
 -f applies files as 'jeton apply' does, once the cluster is ready. With a COMMAND, jeton dev
 then runs it, passes signals on to it, stops the cluster, and ends with its exit code:

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/text/shell"
 	"jeton/node"
 	"jeton/node/settings"
 )
@@ -30,7 +29,7 @@ func devExists(dir string, i int) bool {
 }
 
 // prepareJoin writes the config directory of the next node, and returns the command that joins it.
-func prepareJoin(plan []devNode, o devOptions) (string, error) {
+func prepareJoin(plan []devNode, o devOptions, sh devShell) (string, error) {
 	first := plan[0]
 	i, err := devCount(first.clusterDir(), 0)
 	if err != nil {
@@ -56,12 +55,12 @@ func prepareJoin(plan []devNode, o devOptions) (string, error) {
 		return "", err
 	}
 	// The pipe keeps the join token out of the terminal, the shell's history and the process list.
-	command := "jeton node join-token | jeton start --join-file - --config " + shell.Quote(filepath.Dir(file))
+	command := "jeton node join-token | jeton start --join-file - --config " + sh.quote(filepath.Dir(file))
 	// -E is for this run only, so it stays out of the file. The join token replaces the join
 	// secret, which must not be printed, and the list of initial nodes is invalid without it.
 	for _, s := range o.settings {
 		if name, _, _ := strings.Cut(s, "="); name != "cluster.join_secret" && name != "cluster.initial_master_nodes" {
-			command += " -E " + shell.Quote(s)
+			command += " -E " + sh.quote(s)
 		}
 	}
 	return command, nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"runtime"
 
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/apply"
@@ -58,6 +59,11 @@ func (r *devRun) attempt(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if r.http.first != 0 {
+		for _, warning := range sharedPortWarnings(ctx, plan) {
+			r.p.Notef("warning: %s", warning)
+		}
+	}
 	cluster := newDevCluster(plan, r.password, r.p.Version, r.log)
 	defer func() {
 		if r.command == nil { // a command may have taken several signals, and one more must not leave the directory behind
@@ -73,9 +79,9 @@ func (r *devRun) attempt(ctx context.Context) (err error) {
 	case r.command != nil:
 		return runDevCommand(ctx, admin, r.command)
 	}
-	w := cluster.welcome(r.p.Getenv)
+	w := cluster.welcome(shellOn(runtime.GOOS, r.p.Getenv), r.p.Getenv)
 	w.Data, w.Applied = r.data, r.paths != nil
-	if w.Join, err = prepareJoin(plan, r.devOptions); err != nil {
+	if w.Join, err = prepareJoin(plan, r.devOptions, w.Shell); err != nil {
 		return err
 	}
 	if err := w.write(r.p.Stdout); err != nil {

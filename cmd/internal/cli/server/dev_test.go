@@ -173,6 +173,7 @@ func TestAPortFlagComesBeforeThePreviousPortAndThatBeforeTheDefault(t *testing.T
 func TestTheWelcomeHasLinesToCopy(t *testing.T) {
 	var out strings.Builder
 	w := welcome{
+		Shell:    posixShell,
 		Nodes:    []welcomeNode{{"node0", "http://127.0.0.1:9200", "/d/node0/config"}, {"node1", "http://127.0.0.1:9201", "/d/node1/config"}},
 		Join:     "jeton node join-token | jeton start --join-file - --config /d/node2/config",
 		Password: "it's", Curl: "curl", Export: "export JETON_URL=http://127.0.0.1:9200",
@@ -249,7 +250,7 @@ func offerJoin(t *testing.T, dir string, o devOptions) ([]devNode, string, setti
 	if err != nil {
 		t.Fatal(err)
 	}
-	command, err := prepareJoin(plan, o)
+	command, err := prepareJoin(plan, o, posixShell)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,19 +1,21 @@
 package server
 
 import (
+	"cmp"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/template"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/text/shell"
 )
 
 // welcome is what a dev cluster prints when it is ready.
 type welcome struct {
+	Shell    devShell
 	Nodes    []welcomeNode
 	Data     string // the directory that is kept; "" if Ctrl-C deletes everything
 	Applied  bool   // there were files
@@ -36,22 +38,22 @@ var welcomeText = template.Must(template.New("welcome").Parse(
   user      elastic
   password  {{if .Password}}{{.Password}}{{else}}as shown when this cluster first started{{if .File}}, in {{.File}}{{end}}{{end}}
 
-In another terminal, enter this line, so that jeton commands find the cluster:
+In another {{.Shell.Terminal}}, enter this line, so that jeton commands find the cluster:
 
   {{.Export}}
 
 Create a token at one node, use it at another, list that node's credentials,
 and revoke the token everywhere:
 
-  TOKEN1=$(jeton token create elastic/fleet-server/token1 --url {{.URL 0}})
+  {{.Shell.Assign}}TOKEN1=$(jeton token create elastic/fleet-server/token1 --url {{.URL 0}})
   jeton whoami --token "$TOKEN1" --url {{.URL 1}}
-  {{.Curl}} -u "elastic:$JETON_PASSWORD" '{{.URL 1}}/_security/service/elastic/fleet-server/credential?pretty'
+  {{.Curl}} -u "elastic:{{.Shell.Env}}JETON_PASSWORD" '{{.URL 1}}/_security/service/elastic/fleet-server/credential?pretty'
   jeton token revoke elastic/fleet-server/token1
 
 To protect a real service, see 'jeton guard --help'. To call one, see 'jeton proxy --help'.
 To let people sign in with your identity provider, see 'jeton dev --help'.
 
-To join a further node, enter the export line and then:
+To join a further node, enter {{.Shell.Line}} and then:
 
   {{.Join}}
 `))
@@ -61,46 +63,53 @@ func (w welcome) URL(i int) string { return w.Nodes[i%len(w.Nodes)].URL }
 
 func (w welcome) write(out io.Writer) error { return welcomeText.Execute(out, w) }
 
-func (c *devCluster) welcome(getenv func(string) string) welcome {
-	w := welcome{Curl: "curl"}
+func (c *devCluster) welcome(sh devShell, getenv func(string) string) welcome {
+	w := welcome{Shell: sh, Curl: sh.curl}
 	for i, n := range c.nodes {
-		w.Nodes = append(w.Nodes, welcomeNode{n.Name(), n.URL(), shell.Quote(c.plan[i].configDir)})
+		w.Nodes = append(w.Nodes, welcomeNode{n.Name(), n.URL(), sh.quote(c.plan[i].configDir)})
 	}
 	data := c.plan[0].settings.PathData
-	w.Export = "export JETON_URL=" + shell.Quote(w.URL(0)) + " JETON_USER=elastic"
+	variables := []devVariable{{"JETON_URL", sh.quote(w.URL(0))}, {"JETON_USER", sh.quote("elastic")}}
 	// The other terminal probably has the same variables, which are for another cluster.
 	for _, name := range []string{"JETON_TOKEN", "JETON_CACERT"} {
 		if getenv(name) != "" {
-			w.Export += " " + name + "="
+			variables = append(variables, devVariable{name, sh.quote("")})
 		}
 	}
 	if strings.HasPrefix(w.URL(0), "https:") {
-		ca := shell.Quote(filepath.Join(data, "ca.crt"))
-		w.Curl = "curl --cacert " + ca
-		w.Export += " JETON_CACERT=" + ca
+		ca := sh.quote(filepath.Join(data, "ca.crt"))
+		w.Curl = sh.curlWithCA + ca
+		variables = append(variables, devVariable{"JETON_CACERT", ca})
 	}
 	if c.bootstrapped {
 		w.Password = c.password
-		w.Export += " JETON_PASSWORD=" + shell.Quote(c.password)
+		variables = append(variables, devVariable{"JETON_PASSWORD", sh.quote(c.password)})
 	} else if file := filepath.Join(data, "initial_password"); cli.Exists(file) {
 		w.File = file
-		w.Export += ` JETON_PASSWORD="$(cat ` + shell.Quote(file) + `)"`
+		variables = append(variables, devVariable{"JETON_PASSWORD", sh.format(sh.fileContent, file)})
 	}
 	// The name does not start with JETON_, because a node would warn about an unknown setting.
-	w.Export += " DEV_DIR=" + shell.Quote(c.plan[0].clusterDir()) + findProgram()
+	variables = append(variables, devVariable{"DEV_DIR", sh.quote(c.plan[0].clusterDir())})
+	// curl would send the password to an HTTP proxy, even for loopback. The proxy may be set only in the
+	// other terminal, or in curl's own file. A * is a wildcard only while it stands alone.
+	if cmp.Or(getenv("no_proxy"), getenv("NO_PROXY")) != "*" {
+		hosts := slices.Compact([]string{"localhost", "127.0.0.1", c.plan[0].settings.HTTPPublish()})
+		variables = append(variables, devVariable{"no_proxy", sh.format(sh.prependHost, strings.Join(hosts, ",")+",")})
+	}
+	w.Export = exportWithProgram(sh, variables)
 	return w
 }
 
-// findProgram returns what a shell needs after "export" to run this program as jeton. After
+// exportWithProgram returns the line that sets the variables, and lets the shell run this program as jeton. After
 // "go run", the program is in Go's build cache, and PATH may have another release.
-func findProgram() string {
+func exportWithProgram(sh devShell, variables []devVariable) string {
 	switch program := programNotOnPath(); {
 	case program == "":
-		return ""
+		return sh.export(variables)
 	case isNamedJeton(program):
-		return " PATH=" + shell.Quote(filepath.Dir(program)) + `:"$PATH"`
+		return sh.export(append(variables, devVariable{"PATH", sh.format(sh.prependPath, filepath.Dir(program))}))
 	default:
-		return "; jeton() { " + shell.Quote(program) + ` "$@"; }`
+		return sh.export(variables) + sh.format(sh.alias, program)
 	}
 }
 

@@ -1,0 +1,84 @@
+package server
+
+import (
+	"fmt"
+	"strings"
+
+	"jeton/internal/text/shell"
+)
+
+// devShell is the syntax of the shell into which the user pastes the lines that `jeton dev` prints.
+type devShell struct {
+	Terminal   string // where to paste the lines
+	Line       string // what the text calls the line that sets the environment
+	Assign     string // precedes the name of a shell variable in an assignment
+	Env        string // precedes the name of an environment variable to read it
+	curl       string
+	curlWithCA string
+	quote      func(word string) string
+
+	// An environment line is lineStart, followed by variables with separator between them.
+	lineStart, separator string
+
+	// These fields are formats, whose last operand is quoted.
+	variable    string
+	fileContent string
+	prependPath string
+	prependHost string // to the hosts that bypass an HTTP proxy
+	alias       string // follows the variables, and names a program jeton
+}
+
+var posixShell = devShell{
+	Terminal:    "terminal",
+	Line:        "the export line",
+	Env:         "$",
+	curl:        "curl",
+	curlWithCA:  "curl --cacert ",
+	quote:       shell.Quote,
+	lineStart:   "export ",
+	separator:   " ",
+	variable:    "%s=%s",
+	fileContent: `"$(cat %s)"`,
+	prependPath: `%s:"$PATH"`,
+	prependHost: `%s"${no_proxy:-${NO_PROXY-}}"`, // curl ignores NO_PROXY once no_proxy is set
+	alias:       `; jeton() { %s "$@"; }`,
+}
+
+var powerShell = devShell{
+	Terminal:    "PowerShell window",
+	Line:        "the $env line",
+	Assign:      "$",
+	Env:         "$env:",
+	curl:        "curl.exe",                           // in Windows PowerShell, curl is an alias of Invoke-WebRequest
+	curlWithCA:  "curl.exe --ssl-no-revoke --cacert ", // the cluster's CA publishes no revocation list
+	quote:       shell.QuotePowerShell,
+	separator:   "; ",
+	variable:    "$env:%s=%s",
+	fileContent: "(Get-Content -LiteralPath %s)",
+	prependPath: "%s+';'+$env:PATH",
+	prependHost: "%s+$env:no_proxy",
+	alias:       "; Set-Alias jeton %s",
+}
+
+// shellOn returns the usual shell of an operating system. Git Bash and MSYS2 set MSYSTEM.
+func shellOn(goos string, getenv func(string) string) devShell {
+	if goos == "windows" && getenv("MSYSTEM") == "" {
+		return powerShell
+	}
+	return posixShell
+}
+
+// format applies one of the shell's formats to a word.
+func (s devShell) format(format, word string) string { return fmt.Sprintf(format, s.quote(word)) }
+
+// devVariable is an environment variable. Its value is an expression of the shell.
+type devVariable struct{ name, value string }
+
+// export returns the line that sets the variables.
+func (s devShell) export(variables []devVariable) string {
+	assignments := make([]string, len(variables))
+	for i, v := range variables {
+		assignments[i] = fmt.Sprintf(s.variable, v.name, v.value)
+	}
+	return s.lineStart + strings.Join(assignments, s.separator)
+}
