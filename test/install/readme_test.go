@@ -21,8 +21,8 @@ func codeBlocks(t *testing.T, page, heading string) [][]string {
 	return blocks
 }
 
-// demonstration returns a bash script that runs the README's commands, and waits for each line of
-// output that the README shows. The script needs the export line of `jeton dev`.
+// demonstration returns a bash script that runs the first commands of the README and of the tutorial, and
+// waits for each line of output that they show. The script needs the export line of `jeton dev`.
 func demonstration(t *testing.T) string {
 	t.Helper()
 	var script strings.Builder
@@ -33,8 +33,12 @@ func demonstration(t *testing.T) string {
 		curl() { command curl --silent --show-error --no-buffer --noproxy '*' --stderr - "$@"; }
 		shows() { timeout 60 sh -c 'until grep -qF -e "$0" "$1"; do sleep 0.1; done' "$1" "$screen" || { echo "missing: $1"; exit 1; }; }
 	`)
-	for _, heading := range []string{"See a token replicate", "Protect a service in five minutes"} {
-		for _, block := range codeBlocks(t, "README.md", heading) {
+	for _, section := range []struct{ page, heading string }{
+		{"README.md", "See a token replicate"},
+		{"docs/start/tutorial.md", "Protect a service"},
+		{"docs/start/tutorial.md", "Revoke a token"},
+	} {
+		for _, block := range codeBlocks(t, section.page, section.heading) {
 			for line := range strings.Lines(block[2]) {
 				if command, typed := strings.CutPrefix(line, "$ "); typed || block[1] == "sh" {
 					script.WriteString(command)

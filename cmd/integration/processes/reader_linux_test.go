@@ -33,14 +33,19 @@ func installed(t *testing.T) string {
 	return filepath.Join(dir, "bin") + ":" + os.Getenv("PATH")
 }
 
-// openTerminal starts a shell in the root of the repository, and pastes the export line.
-func openTerminal(t *testing.T, path, export string) *terminal {
+func needPrograms(t *testing.T, programs ...string) {
 	t.Helper()
-	for _, program := range []string{"bash", "curl", "go"} {
+	for _, program := range programs {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("%s is not installed", program)
 		}
 	}
+}
+
+// openTerminal starts a shell in the root of the repository, and pastes the export line.
+func openTerminal(t *testing.T, path, export string) *terminal {
+	t.Helper()
+	needPrograms(t, "bash", "curl", "go")
 	// As on a terminal. Errors go to stdout, because curl writes to stderr byte by byte, and another
 	// command's output would land in the middle of its line.
 	home := t.TempDir()
@@ -98,7 +103,7 @@ type reader struct {
 	ports *strings.Replacer // from the documents' ports to free ones
 }
 
-func newReader(t *testing.T) reader {
+func newReader(t *testing.T, open func(t *testing.T, path, export string) *terminal) reader {
 	t.Helper()
 	path := installed(t)
 	dev := startDev(t, t.TempDir(), path)
@@ -117,7 +122,7 @@ func newReader(t *testing.T) reader {
 		}
 		ports = append(ports, strconv.Itoa(9200+i), strconv.Itoa(s.HTTPPort), strconv.Itoa(9300+i), strconv.Itoa(s.TransportPort))
 	}
-	return reader{openTerminal(t, path, dev.export), dev, strings.NewReplacer(ports...)}
+	return reader{open(t, path, dev.export), dev, strings.NewReplacer(ports...)}
 }
 
 // codeBlock matches a block's language and content.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -32,13 +33,10 @@ func lastBlock(section, language string) string {
 // joinSteps are the documented commands that admit a second machine with a join token.
 func joinSteps(t *testing.T) []string {
 	t.Helper()
-	_, block, _ := strings.Cut(documented(t, "docs/operate/cluster.md", "Let a node join"), "```sh\n")
-	block, _, _ = strings.Cut(block, "```")
 	var steps []string
-	for line := range strings.Lines(block) {
-		command, _, _ := strings.Cut(line, "#")
-		if command = strings.TrimSpace(command); command != "" {
-			steps = append(steps, strings.Replace(command, "jeton ", "bin/jeton ", 1))
+	for _, block := range codeBlock.FindAllStringSubmatch(documented(t, "docs/operate/cluster.md", "Let a node join"), -1) {
+		for line := range strings.Lines(block[2]) {
+			steps = append(steps, strings.Replace(strings.TrimSpace(line), "jeton ", "bin/jeton ", 1))
 		}
 	}
 	return steps
@@ -53,9 +51,13 @@ func install(t *testing.T, dir string) {
 	}
 }
 
-func TestTheREADMEReplicatesATokenAndProtectsAService(t *testing.T) {
+func TestTheREADMEReplicatesATokenAndJoinsANode(t *testing.T) {
 	t.Parallel()
-	reader := newReader(t)
+	inEveryShell(t, followTheREADME)
+}
+
+func followTheREADME(t *testing.T, reader reader) {
+	t.Helper()
 	replicate, join := documented(t, "README.md", "See a token replicate"), documented(t, "README.md", "Join a node")
 	if first := codeBlock.FindStringSubmatch(reader.ports.Replace(replicate))[2]; !strings.Contains(strings.ReplaceAll(reader.dev.welcome, "\n  ", "\n"), first) {
 		t.Errorf("jeton dev does not suggest the README's first example:\n%s", first)
@@ -64,22 +66,34 @@ func TestTheREADMEReplicatesATokenAndProtectsAService(t *testing.T) {
 		t.Errorf("the README lacks the command that jeton dev prints: %s", printed)
 	}
 	reader.follow(replicate)
+	before := len(reader.screen.String())
 	reader.follow(join)
-	reader.follow(documented(t, "README.md", "Protect a service in five minutes"))
-	if !strings.Contains(reader.screen.String(), "curl: (56)") {
-		t.Error("no revocation has ended a running curl")
+	output := jobStart.ReplaceAllString(strings.ReplaceAll(reader.screen.String()[before:], finished, ""), "")
+	if want := typedLine.ReplaceAllString(lastBlock(join, "console"), ""); !shown(want).MatchString(output) {
+		t.Errorf("the README shows\n%s\nbut the whole output is\n%s", want, output)
 	}
-	reader.paste("kill %1 %2 %3")
+	reader.paste("kill %1")
 }
+
+var (
+	jobStart  = regexp.MustCompile(`(?m)^\[\d+\]( \d+)+\n`) // what an interactive shell prints for a background job
+	typedLine = regexp.MustCompile(`(?m)^\$ .*\n`)
+)
 
 func TestTheTokenStoreWorksWithCurlAlone(t *testing.T) {
 	t.Parallel()
-	newReader(t).follow(testkit.ReadFile(t, filepath.Join("..", "..", "..", "docs", "start", "token-store.md")))
+	inEveryShell(t, func(t *testing.T, reader reader) {
+		reader.follow(testkit.ReadFile(t, filepath.Join("..", "..", "..", "docs", "start", "token-store.md")))
+	})
 }
 
 func TestTheTutorialStandsAlone(t *testing.T) {
 	t.Parallel()
-	reader := newReader(t)
+	inEveryShell(t, followTheTutorial)
+}
+
+func followTheTutorial(t *testing.T, reader reader) {
+	t.Helper()
 	tutorial := testkit.ReadFile(t, filepath.Join("..", "..", "..", "docs", "start", "tutorial.md"))
 	browser := filepath.Join(t.TempDir(), "browser")
 	testkit.WriteFile(t, browser, curlAsBrowser)
