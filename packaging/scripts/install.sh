@@ -11,8 +11,10 @@ case $prefix in
 [!/]*) [ -n "$destdir" ] && prefix=/$prefix || prefix=$PWD/$prefix ;;
 esac
 root=$destdir$prefix
-{ mkdir -p -m 0755 "$root/bin" && [ -w "$root/bin" ]; } 2>/dev/null ||
-	fail "you cannot write to $root/bin. Run this as root, or run: make install PREFIX=~/.local"
+if ! { mkdir -p -m 0755 "$root/bin" && [ -w "$root/bin" ]; } 2>/dev/null; then
+	[ "$(id -u)" = 0 ] || fail "you cannot write to $root/bin. Run this as root, or run: make install PREFIX=~/.local"
+	fail "$root/bin is read-only, even for root. Name a different directory, such as PREFIX=/usr/local or PREFIX=/opt/jeton"
+fi
 
 # A program that is up to date is not built again, so that `make build && sudo make install`
 # needs no Go for root and leaves no files of root in the checkout.
@@ -31,9 +33,16 @@ umask 022
 install bin/jeton "$root/bin/jeton"
 echo "installed $root/bin/jeton"
 
-# systemd looks for units only below these prefixes.
-if [ "$prefix" != /usr ] && [ "$prefix" != /usr/local ] || { [ -z "$destdir" ] && [ "$(id -u)" != 0 ]; }; then
-	echo "The systemd service was left out: it needs root, and the PREFIX /usr or /usr/local."
+# systemd exists only on Linux, and looks for units only below these prefixes. A packager's DESTDIR may be for
+# a different system.
+left_out=
+if [ -z "$destdir" ] && [ "$(uname -s)" != Linux ]; then
+	left_out="No service was installed, because Jeton has one only for systemd on Linux."
+elif { [ "$prefix" != /usr ] && [ "$prefix" != /usr/local ]; } || { [ -z "$destdir" ] && [ "$(id -u)" != 0 ]; }; then
+	left_out="The systemd service was left out: it needs root, and the PREFIX /usr or /usr/local."
+fi
+if [ -n "$left_out" ]; then
+	echo "$left_out"
 	[ -n "$destdir" ] || case :$PATH: in
 	*:"$root/bin":*) ;;
 	*) echo "Add $root/bin to your PATH." ;;

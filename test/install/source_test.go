@@ -29,6 +29,23 @@ func TestFromAGitURL(t *testing.T) {
 			protected("Go is not in the PATH. Run make build", "installed /usr/bin/jeton")...)
 	})
 
+	// macOS lets nobody write to /usr/bin. The story imitates that, and the system's name.
+	t.Run("root on macOS installs into /usr/local, without systemd", func(t *testing.T) {
+		onNewMachine(t, env, `
+			clone
+			developer make build
+			mkdir /run/macos
+			printf '#!/bin/sh\necho Darwin\n' >/run/macos/uname
+			chmod +x /run/macos/uname
+			PATH=/run/macos:$PATH
+			mount --bind -o ro /usr/bin /usr/bin
+			fails make install PREFIX=/usr
+			make install
+			/usr/local/bin/jeton version
+			test ! -e /usr/local/lib/systemd/system/jeton.service`,
+			"/usr/bin is read-only, even for root", "installed /usr/local/bin/jeton", "No service was installed")
+	})
+
 	t.Run("a packager installs into a directory, and again after a change", func(t *testing.T) {
 		onNewMachine(t, env, `
 			clone
