@@ -167,7 +167,7 @@ func TestStatusSaysWhyANodeIsUnreachable(t *testing.T) {
 		// A port that accepts connections and never responds looks like a frozen machine.
 		gone.Stop()
 		l := testkit.Listen(t, address)
-		w.diagnoses(leader, unreachable+address+" does not respond; check its machine")
+		w.diagnoses(leader, unreachable+"connections to "+address+" time out or find no route; check its machine")
 		w.logs(leader, unreachable)
 
 		go func() { _ = new(http.Server).Serve(l) }()

@@ -55,7 +55,7 @@ func diagnose(name, address string, err error) (cause, step string) {
 	case is(errno.ECONNREFUSED):
 		return "nothing listens at " + address, "start it"
 	case err == nil, is(context.DeadlineExceeded), is(os.ErrDeadlineExceeded), is(errno.EHOSTUNREACH), is(errno.ENETUNREACH):
-		return address + " does not respond", "check its machine and the network path to it"
+		return "connections to " + address + " time out or find no route", "check its machine and the network path to it"
 	default:
 		return fmt.Sprintf("connections to %s fail (%s)", address, innermost(err)), "check that " + name + " is the process at that address"
 	}
