@@ -32,7 +32,8 @@ VERSION   ?=
 SINCE     =
 DRIVER    =
 UPDATE    =
-PREFIX    = /usr
+# macOS lets nobody write to /usr/bin.
+PREFIX    = $(if $(filter Darwin,$(shell uname -s)),/usr/local,/usr)
 PLATFORM  =
 PARTS     =
 KEY       =

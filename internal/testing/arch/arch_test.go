@@ -50,7 +50,7 @@ var rules = []rule{
 		ours:    []string{"cmd/internal/cli"},
 		foreign: []string{"golang.org/x/sys"},
 	},
-	commands("cluster", "internal/clustersettings", "internal/text/timevalue", "cmd/internal/cli/fleet", "internal/integrity", "node", "node/settings"),
+	commands("cluster", "cluster/peer", "internal/clustersettings", "internal/text/timevalue", "cmd/internal/cli/fleet", "internal/integrity", "node", "node/settings"),
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
 	commands("fleet", "internal/text/wildcard"),
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/text/wildcard"),

@@ -77,7 +77,7 @@ some, so several runs can share a machine.
     jeton dev -E xpack.security.audit.enabled=true
 
 To let people sign in, register http://127.0.0.1:9200/_jeton/login/callback at your OpenID
-Connect provider, and put the client's secret into a file with mode 0600:
+Connect provider, and put the client's secret into a file that only you can read:
 
     oidc=xpack.security.authc.realms.oidc.company
     jeton dev -E $oidc.op.issuer=https://id.example.com -E $oidc.rp.client_id=jeton \
