@@ -79,7 +79,7 @@ func (n *Node) requestJoin(ctx context.Context, t peer.JoinToken, self peer.Node
 		if errors.As(err, &refusal) || errors.As(err, &notYet) && time.Since(began) > joinPatience {
 			return joined, fmt.Errorf("the cluster refused this node: %w", err)
 		}
-		if errors.Is(err, errno.ECONNREFUSED) && len(LocalOnlyAddresses(t.Encode())) == len(t.Addresses) {
+		if errors.Is(err, errno.ECONNREFUSED) && !slices.ContainsFunc(t.Addresses, func(a string) bool { return !localOnly(a) }) {
 			err = fmt.Errorf("%w; if the cluster runs on a different machine, start its nodes with an address such as -E network.host=_site_, and create another token", err)
 		}
 		n.log.Warn("cannot join the cluster yet; trying again", "in", wait.String(), "error", err)

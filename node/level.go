@@ -25,6 +25,7 @@ func (n *Node) levelWarning() problem.Problem {
 	case limit < current:
 		return problem.LevelLimited.At(n.Name(), fmt.Sprintf("node.max_feature_level of %s is %d, but the cluster is already at level %d and cannot go back", n.Name(), limit, current), reset)
 	}
-	return problem.LevelLimited.At(n.Name(), fmt.Sprintf("%s limits the feature level to %d, although its release supports %d", n.Name(), limit, supported),
+	// Released commands recognize this sentence by its words.
+	return problem.LevelLimited.At(n.Name(), fmt.Sprintf("%s holds the feature level at %d, although its release supports %d", n.Name(), limit, supported),
 		"remove node.max_feature_level once you need no rollback")
 }

@@ -13,7 +13,7 @@ esac
 root=$destdir$prefix
 if ! { mkdir -p -m 0755 "$root/bin" && [ -w "$root/bin" ]; } 2>/dev/null; then
 	[ "$(id -u)" = 0 ] || fail "you cannot write to $root/bin. Run this as root, or run: make install PREFIX=~/.local"
-	fail "$root/bin is read-only, even for root. Name a different directory, such as PREFIX=/usr/local or PREFIX=/opt/jeton"
+	fail "even root cannot write to $root/bin. Name a different directory, as in: make install PREFIX=/opt/jeton"
 fi
 
 # A program that is up to date is not built again, so that `make build && sudo make install`

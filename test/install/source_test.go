@@ -43,7 +43,7 @@ func TestFromAGitURL(t *testing.T) {
 			make install
 			/usr/local/bin/jeton version
 			test ! -e /usr/local/lib/systemd/system/jeton.service`,
-			"/usr/bin is read-only, even for root", "installed /usr/local/bin/jeton", "No service was installed")
+			"even root cannot write to /usr/bin", "installed /usr/local/bin/jeton", "No service was installed")
 	})
 
 	t.Run("a packager installs into a directory, and again after a change", func(t *testing.T) {

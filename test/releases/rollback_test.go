@@ -116,7 +116,7 @@ func wantReturnAfterRealUse(t *testing.T, old string, oldLevel int) {
 		first.createToken("elastic/kibana", fmt.Sprint("bulk", i), "")
 	}
 	if oldLevel < fsm.Level {
-		first.commands(next, []step{{"status", fmt.Sprint("node2 limits the feature level to ", oldLevel)}})
+		first.commands(next, []step{{"status", fmt.Sprint("node2 holds the feature level at ", oldLevel)}})
 	}
 	first.commands(next, []step{
 		{"backup save held.backup", "saved"},

@@ -42,6 +42,7 @@ func TestAdviceFollowsTheCodeOfAnError(t *testing.T) {
 			{"guard shop/orders --listen 0 --token " + web, "jeton: shop/web may not do this, because a guard must log in as"},
 			{"role create a --file " + file(`{"metadata":{"_reserved":true}}`), "such keys mark a built-in role"},
 			{"login --token-file " + file(web), "an administrator must set"},
+			{"proxy shop/orders=0 --token-file " + file(web), "an administrator must set"},
 			{"apply -f " + file("services: {shop/a: {url: 'https://orders.example'}}"), "a different URL"},
 			{"apply -f " + file("roles: {a: {cluster: [read_tokens]}}"), "the usual privileges"},
 		} {

@@ -20,7 +20,7 @@ func TestTheFeatureLevelIsHeldUntilTheLastNodeDropsTheSetting(t *testing.T) {
 		w := start(t, 3, func(_ string, o *node.Options) { o.Settings.NodeMaxFeatureLevel = limit })
 		limit = 0
 		for _, n := range w.Nodes {
-			w.reports(w.Nodes[0], fmt.Sprintf("%s limits the feature level to 12, although its release supports %d", n.Name, node.FeatureLevel))
+			w.reports(w.Nodes[0], fmt.Sprintf("%s holds the feature level at 12, although its release supports %d", n.Name, node.FeatureLevel))
 			w.health(n, "green")
 			if a := n.Do(http.MethodPut, story.ClusterSettings, needsLevel13); a.Status != http.StatusConflict || !strings.Contains(a.Body, "node.max_feature_level of the members ["+n.Name) {
 				t.Errorf("a change above the held level: %d %s", a.Status, a.Body)

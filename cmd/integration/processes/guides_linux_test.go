@@ -133,7 +133,7 @@ type guideReader struct {
 
 func newGuideReader(t *testing.T) guideReader {
 	t.Helper()
-	// The README's test runs the real sample service. Building it for each guide would cost too much.
+	// The tutorial's test runs the real sample service. Building it for each guide would cost too much.
 	greeter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintln(w, "Hello,", r.Header.Get("Remote-User"))
 	}))

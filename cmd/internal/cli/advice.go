@@ -27,6 +27,7 @@ var nextSteps = []struct {
 	{errcode.DuplicateURL, "or give this service a different URL; 'jeton service list' shows the URLs"},
 	{errcode.ReservedNamespace, "choose a different namespace, such as your team's name"},
 	{errcode.UnknownRoleField, "correct or remove that field; 'jeton role show superuser' prints an example with the usual fields"},
+	{errcode.TokensDisabled, "an administrator must set xpack.security.authc.token.enabled: true on every node; without TLS, it is false by default"},
 	{errcode.NotBackup, "give a file from 'jeton backup save'; a file from 'jeton export' is for 'jeton apply -f'"},
 }
 

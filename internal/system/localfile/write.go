@@ -144,7 +144,7 @@ func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, 
 // Rename is os.Rename for a file that other programs read. On Windows, it waits briefly for them to close
 // the file. After an error, both files are unchanged.
 func Rename(from, to string) error {
-	err := retryWhileBusy(func() error { return os.Rename(from, to) })
+	err := retryWhileBusy(busyTimeout, func() error { return os.Rename(from, to) })
 	if link, ok := errors.AsType[*os.LinkError](err); ok && mayBeBusy(err) {
 		link.Err = fmt.Errorf("%w (if another program has the file open, close it there; otherwise check the file's permissions and its read-only attribute)", link.Err)
 	}

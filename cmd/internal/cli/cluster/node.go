@@ -123,10 +123,10 @@ func nodeJoinTokenCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Use:   "join-token",
 		Short: "Create a token that lets one new node join",
 		Long: `Create a token that lets one new node join the cluster. Only the token is printed
-to stdout:
+to stdout. Run the second command on the new node:
 
     jeton node join-token > token
-    jeton start --join-file token      # on the new node`,
+    jeton start --join-file token`,
 		Args: cobra.NoArgs,
 	}
 	cmd.Flags().Var(&ttl, "expires", "`duration` until the token expires, such as 30m, or a date (default 24h)")

@@ -107,10 +107,10 @@ func emptyRoot(p *cli.Program) *cobra.Command {
 It also controls which program may call which service.
 
 To try it, run 'jeton dev'. It starts a whole cluster on this machine, and prints an export line.
-Paste that into a second terminal, and continue there:
+Paste that into a second terminal. Then create a token, see it at every node, and revoke it:
 
-    jeton token create elastic/fleet-server/token1         # prints its secret
-    jeton token inspect elastic/fleet-server --all-nodes   # every node has the token
+    jeton token create elastic/fleet-server/token1
+    jeton token inspect elastic/fleet-server --all-nodes
     jeton token revoke elastic/fleet-server/token1
 
 A revoked token stops working everywhere before the command returns, unless the command warns you

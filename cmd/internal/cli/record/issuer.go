@@ -47,10 +47,11 @@ func issuerWriteCommand(g *group, verb Verb) *cobra.Command {
 	cmd = g.write(verb, creation{
 		createHelp: `Create an issuer. The leader finds its keys by OpenID Connect discovery, unless you give
 --jwks-url or --jwks-file. The issuer's address is --issuer-url; --url is that of Jeton.
+Without an address, the preset kubernetes means the cluster in which Jeton runs.
 
     jeton issuer create github --preset github
     jeton issuer create gitlab --preset gitlab --issuer-url https://gitlab.example
-    jeton issuer create cluster --preset kubernetes      # the cluster in which Jeton runs
+    jeton issuer create cluster --preset kubernetes
     jeton issuer create openshift --preset kubernetes --issuer-url https://kubernetes.default.svc
     jeton issuer create eks --preset kubernetes --issuer-url https://oidc.eks.REGION.amazonaws.com/id/ID
     jeton issuer create spire --preset spiffe --issuer-url spiffe://example.org --jwks-url https://spire.example/keys`,

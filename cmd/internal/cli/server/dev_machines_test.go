@@ -15,7 +15,7 @@ func TestOnWindowsTheLinesAreForPowerShellExceptInGitBash(t *testing.T) {
 	}
 	for msystem, want := range map[string]string{
 		"":        `$env:JETON_PASSWORD=(Get-Content -LiteralPath 'C:\Ann''s'); $env:PATH='C:\bin'+';'+$env:PATH`,
-		"MINGW64": `export JETON_PASSWORD="$(cat 'C:\Ann'\''s')" PATH='C:\bin':"$PATH"`,
+		"MINGW64": `export JETON_PASSWORD="$(cat 'C:\Ann'\''s')" PATH="$(cygpath -u 'C:\bin')":"$PATH"`,
 	} {
 		sh := shellOn("windows", func(string) string { return msystem })
 		if got := sh.export(variables(sh)); got != want {

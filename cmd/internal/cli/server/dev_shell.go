@@ -20,12 +20,12 @@ type devShell struct {
 	// An environment line is lineStart, followed by variables with separator between them.
 	lineStart, separator string
 
-	// These fields are formats, whose last operand is quoted.
+	// These fields are formats for fmt.Sprintf. The caller quotes the value that it inserts.
 	variable    string
 	fileContent string
 	prependPath string
-	prependHost string // to the hosts that bypass an HTTP proxy
-	alias       string // follows the variables, and names a program jeton
+	prependHost string // adds hosts to the shell's own no_proxy
+	alias       string // ends the line, and makes jeton run the given program
 }
 
 var posixShell = devShell{
@@ -62,10 +62,15 @@ var powerShell = devShell{
 
 // shellOn returns the usual shell of an operating system. Git Bash and MSYS2 set MSYSTEM.
 func shellOn(goos string, getenv func(string) string) devShell {
-	if goos == "windows" && getenv("MSYSTEM") == "" {
+	switch {
+	case goos != "windows":
+		return posixShell
+	case getenv("MSYSTEM") == "":
 		return powerShell
 	}
-	return posixShell
+	gitBash := posixShell
+	gitBash.prependPath = `"$(cygpath -u %s)":"$PATH"` // the colon of C: would split the directory
+	return gitBash
 }
 
 // format applies one of the shell's formats to a word.

@@ -90,8 +90,9 @@ func (c *devCluster) welcome(sh devShell, getenv func(string) string) welcome {
 	}
 	// The name does not start with JETON_, because a node would warn about an unknown setting.
 	variables = append(variables, devVariable{"DEV_DIR", sh.quote(c.plan[0].clusterDir())})
-	// curl would send the password to an HTTP proxy, even for loopback. The proxy may be set only in the
-	// other terminal, or in curl's own file. A * is a wildcard only while it stands alone.
+	// curl would send the password to an HTTP proxy, even for loopback. Unlike child.NoProxy, the line does not
+	// depend on this environment, because the proxy may be set only in the other terminal or in .curlrc. The
+	// price is that Python then ignores the system's proxy in that terminal. A lone * already covers every host.
 	if cmp.Or(getenv("no_proxy"), getenv("NO_PROXY")) != "*" {
 		hosts := slices.Compact([]string{"localhost", "127.0.0.1", c.plan[0].settings.HTTPPublish()})
 		variables = append(variables, devVariable{"no_proxy", sh.format(sh.prependHost, strings.Join(hosts, ",")+",")})

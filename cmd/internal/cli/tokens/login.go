@@ -14,7 +14,6 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/signin"
-	"jeton/internal/errcode"
 	jetontoken "jeton/security/token"
 )
 
@@ -113,9 +112,6 @@ names another.`,
 			token, err = loginAsPerson(cmd.Context(), p, o)
 		default:
 			return signin.Login(cmd.Context(), p, o.cluster, o.noBrowser, output)
-		}
-		if cli.HasCode(err, errcode.TokensDisabled) {
-			return fmt.Errorf("%w; an administrator must set xpack.security.authc.token.enabled: true on every node", err)
 		}
 		if err != nil {
 			return err
