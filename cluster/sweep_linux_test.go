@@ -97,24 +97,29 @@ func TestNoFailedFileOperationMakesRaftAndItsFilesDiffer(t *testing.T) {
 
 func sweep(t *testing.T, story sweepStory, lasts bool) {
 	t.Parallel()
-	disktest.WithFaults(t, func(t *testing.T, faults *disktest.Faults) {
-		struck, restarts := 0, 0
-		for step := range story.steps {
-			for nth := int64(1); ; nth++ {
-				c := &sweepCase{story: story, faults: faults, step: step, nth: nth, lasts: lasts}
-				synctest.Test(t, c.run)
-				if c.struck == nil {
-					break
-				}
-				if struck++; c.restarted {
-					restarts++
-				}
-			}
+	for step := range story.steps {
+		t.Run(story.steps[step].name, func(t *testing.T) {
+			t.Parallel()
+			disktest.WithFaults(t, func(t *testing.T, faults *disktest.Faults) { sweepOneStep(t, faults, story, step, lasts) })
+		})
+	}
+}
+
+func sweepOneStep(t *testing.T, faults *disktest.Faults, story sweepStory, step int, lasts bool) {
+	struck, restarts := 0, 0
+	for nth := int64(1); ; nth++ {
+		c := &sweepCase{story: story, faults: faults, step: step, nth: nth, lasts: lasts}
+		synctest.Test(t, c.run)
+		if c.struck == nil {
+			break
 		}
-		if t.Log(struck, "cases,", restarts, "with a restart after a failed installation"); struck < len(story.steps) {
-			t.Error("the steps have used no files")
+		if struck++; c.restarted {
+			restarts++
 		}
-	})
+	}
+	if t.Log(struck, "cases,", restarts, "with a restart after a failed installation"); struck == 0 {
+		t.Error("the step has used no files")
+	}
 }
 
 // lastingFault is long enough for the disk to count as stalled.

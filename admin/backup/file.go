@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"jeton/internal/system/fsync"
 	"jeton/internal/system/localfile"
 )
 
@@ -97,7 +98,7 @@ func hasHeader(path string) bool {
 
 // readBack flushes the file to the disk and checks its content.
 func readBack(f *os.File) (Meta, error) {
-	if err := f.Sync(); err != nil {
+	if err := fsync.File(f); err != nil {
 		return Meta{}, err
 	}
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
@@ -162,7 +163,7 @@ func extend(path string, like *os.File) error {
 		return err
 	}
 	_, err = io.Copy(f, io.NewSectionReader(like, size, math.MaxInt64-size))
-	if err = errors.Join(err, f.Sync()); err != nil && f.Truncate(size) != nil {
+	if err = errors.Join(err, fsync.File(f)); err != nil && f.Truncate(size) != nil {
 		return localfile.Incomplete(path, err)
 	}
 	return err

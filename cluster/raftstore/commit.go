@@ -10,6 +10,7 @@ import (
 
 	"jeton/cluster/raftstore/internal/boltfile"
 	"jeton/internal/integrity"
+	"jeton/internal/system/fsync"
 )
 
 // Raft takes an error to mean that a write had no effect. But bbolt writes its meta page before its last sync, so
@@ -85,7 +86,7 @@ func (l *checkedLog) finishCommit(failure error) error {
 		if err := meta.Rewrite(l.file); err != nil {
 			return err
 		}
-		return l.file.Sync()
+		return fsync.File(l.file)
 	})
 }
 

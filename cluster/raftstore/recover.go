@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
+	"jeton/internal/system/fsync"
 	"jeton/internal/system/localfile"
 )
 
@@ -207,5 +208,5 @@ func copyFile(from, to string) error {
 		return err
 	}
 	_, err = io.Copy(out, in)
-	return errors.Join(err, out.Sync(), out.Close())
+	return errors.Join(err, fsync.File(out), out.Close())
 }

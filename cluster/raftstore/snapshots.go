@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/internal/integrity"
+	"jeton/internal/system/fsync"
 	"jeton/internal/system/localfile"
 )
 
@@ -53,7 +54,7 @@ func (s *syncedSink) Write(p []byte) (int, error) {
 	if err != nil {
 		return n, err
 	}
-	return n, errors.Join(file.Sync(), file.Close())
+	return n, errors.Join(fsync.File(file), file.Close())
 }
 
 // Close implements raft.SnapshotSink.

@@ -20,6 +20,7 @@ import (
 	bbolterrors "go.etcd.io/bbolt/errors"
 
 	"jeton/internal/integrity"
+	"jeton/internal/system/fsync"
 	"jeton/internal/system/localfile"
 )
 
@@ -263,10 +264,12 @@ const lockTimeout = 2 * time.Second
 
 func openLog(path string, size int) (bolt *raftboltdb.BoltStore, locked *os.File, err error) {
 	bolt, err = raftboltdb.New(raftboltdb.Options{
-		Path: path,
+		Path:   path,
+		NoSync: fsync.Skipped(),
 		BoltOptions: &bbolt.Options{
-			Timeout:  lockTimeout,
-			OpenFile: openInto(&locked),
+			Timeout:    lockTimeout,
+			OpenFile:   openInto(&locked),
+			NoGrowSync: fsync.Skipped(),
 			// bbolt would map only what the file has, and still reuse free pages that were cut off.
 			InitialMmapSize: size,
 			// A burst that is truncated later leaves a long freelist, and

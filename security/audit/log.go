@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/internal/system/fsync"
 	"jeton/internal/system/localfile"
 )
 
@@ -139,7 +140,7 @@ func (l *Log) Sync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Sync(), f.Close())
+	return errors.Join(fsync.File(f), f.Close())
 }
 
 // Size returns the length of the event's line, in bytes.

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"jeton/internal/system/fsync"
 )
 
 // file is the part of *os.File that output uses.
@@ -160,7 +162,7 @@ func (o *output) prepare(more int64) (rolling, err error) {
 // close ignores errors: every line was already passed to the file.
 func (o *output) close() {
 	if o.file != nil {
-		_ = o.file.Sync()
+		_ = fsync.File(o.file)
 		_ = o.file.Close()
 		o.file, o.begun = nil, 0
 	}

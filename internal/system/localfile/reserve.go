@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"jeton/internal/system/fsync"
 )
 
 // reservedSize is more than a secret needs.
@@ -82,7 +84,7 @@ func cause(err error) error {
 func (r *Reserved) Commit(data []byte) (savedIn string, err error) {
 	f := r.temporary
 	_, err = f.WriteAt(data, 0)
-	if err = errors.Join(err, f.Truncate(int64(len(data))), f.Sync(), f.Close()); err != nil {
+	if err = errors.Join(err, f.Truncate(int64(len(data))), fsync.File(f), f.Close()); err != nil {
 		return "", cause(err)
 	}
 	r.keep = true

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"jeton/internal/system/errno"
+	"jeton/internal/system/fsync"
 )
 
 var (
@@ -122,7 +123,7 @@ func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, 
 	} else if err != nil {
 		return false, err
 	}
-	if err := f.Sync(); err != nil {
+	if err := fsync.File(f); err != nil {
 		return false, err
 	}
 	if err := f.Close(); err != nil {
@@ -226,7 +227,7 @@ func Overwrite(path string, from io.Reader) error {
 	if size, _ := f.Seek(0, io.SeekEnd); err == nil && size != n { // a needless truncation could only fail
 		err = f.Truncate(n)
 	}
-	unsynced := errors.Join(f.Sync(), f.Close())
+	unsynced := errors.Join(fsync.File(f), f.Close())
 	if err != nil {
 		return Incomplete(path, err)
 	}

@@ -516,6 +516,9 @@ var rules = []rule{
 		pkg: "internal/system/longlock",
 	},
 	{
+		pkg: "internal/system/fsync",
+	},
+	{
 		pkg:     "internal/system/errno",
 		foreign: []string{"golang.org/x/sys"},
 	},
@@ -525,6 +528,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/testing/disktest",
+		ours:    []string{"internal/testing/testkit"},
 		foreign: []string{"golang.org/x/sys"},
 	},
 	{
@@ -629,8 +633,8 @@ func TestEchosMiddlewareAndRealIPAreNotUsed(t *testing.T) {
 func (r rule) allows(importPath string) bool {
 	if pkg, ok := strings.CutPrefix(importPath, module+"/"); ok {
 		// Every package that shows text to people needs safetext, the reasons and the codes, and every one that
-		// reaches outside needs the machine and its error numbers. The state does neither.
-		if slices.Contains([]string{"internal/text/safetext", "internal/reason", "internal/errcode", "internal/problem", "internal/system/machine", "internal/system/errno"}, pkg) {
+		// reaches outside needs the machine, its error numbers and its syncs. The state does neither.
+		if slices.Contains([]string{"internal/text/safetext", "internal/reason", "internal/errcode", "internal/problem", "internal/system/machine", "internal/system/errno", "internal/system/fsync"}, pkg) {
 			return r.pkg != "fsm"
 		}
 		return slices.ContainsFunc(r.ours, func(entry string) bool {

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 // insideVariable is set in a process that has its own mount namespace.
@@ -22,6 +24,7 @@ const insideVariable = "TEST_MOUNT_NAMESPACE"
 func InNamespace(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	if os.Getenv(insideVariable) != "" {
+		testkit.RealSyncs(t)
 		test(t)
 		return
 	}

@@ -116,6 +116,8 @@ func (f *Faults) serve(l Listener) {
 		case !ok:
 		case fails != nil && (*fails)(Call{call.op, call.path()}):
 			l.respond(call.id, errnoOf[call.op])
+		case call.op == Fsync || call.op == Fdatasync:
+			l.send(response{id: call.id}) // the sync succeeds without the disk, which may be slow
 		default:
 			l.respond(call.id, 0)
 		}

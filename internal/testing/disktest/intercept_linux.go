@@ -9,6 +9,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"jeton/internal/testing/testkit"
 )
 
 // Op is a file operation, by the number of its system call.
@@ -68,6 +70,7 @@ const firstArgument = 16
 // intercept installs a filter that begins with the given instructions.
 func intercept(t testing.TB, filter []unix.SockFilter, flags uintptr, ops []Op) Listener {
 	t.Helper()
+	testkit.RealSyncs(t)
 	filter = append(filter, unix.SockFilter{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}) // the number of the system call
 	for _, op := range ops {
 		if op == Mmap { // the runtime maps memory while it holds its locks, so nobody could answer such a call
@@ -143,6 +146,10 @@ func (l Listener) respond(id uint64, failure unix.Errno) {
 	if failure == 0 {
 		result.flags = unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE
 	}
+	l.send(result)
+}
+
+func (l Listener) send(result response) {
 	for errno := unix.EINTR; errno == unix.EINTR; {
 		_, _, errno = unix.Syscall(unix.SYS_IOCTL, l.fd, unix.SECCOMP_IOCTL_NOTIF_SEND, uintptr(unsafe.Pointer(&result)))
 	}

@@ -4,16 +4,19 @@ import (
 	"flag"
 	"os"
 	"runtime/debug"
+	"testing"
+
+	"jeton/internal/system/fsync"
 )
 
 // lastingDir is the temporary directory from before Tune. Files that outlive the tests must not take memory.
 var lastingDir = os.TempDir()
 
 // Tune trades memory for time, in a package whose tests take long. TestMain calls it, directly or
-// through Main. The garbage collector runs less often, unless GOGC is set. Temporary files are in memory, where an
-// fsync costs nothing, unless TMPDIR is set.
+// through Main. The garbage collector runs less often, unless GOGC is set. Temporary files are in memory, unless
+// TMPDIR is set. The test's own process skips syncs, because not every machine has a directory in memory.
 //
-// Benchmarks must measure the real disk and the usual collector, so they keep both. So do the runs with
+// Benchmarks must measure the real disk and the usual collector, so they keep everything. So do the runs with
 // RealTime, in which a slow disk brings about other orders of events.
 func Tune() {
 	if !flag.Parsed() {
@@ -22,12 +25,20 @@ func Tune() {
 	if RealTime || benchmarking() {
 		return
 	}
+	fsync.TestSkips.Add(1)
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)
 	}
 	if dir, ok := memoryDir(); ok && os.Getenv("TMPDIR") == "" {
 		_ = os.Setenv("TMPDIR", dir) // the disk works too
 	}
+}
+
+// RealSyncs makes the whole process sync again until the test ends. Call it before a node starts, because a
+// node's log decides when it is opened.
+func RealSyncs(t testing.TB) {
+	fsync.TestSkips.Add(-1)
+	t.Cleanup(func() { fsync.TestSkips.Add(1) })
 }
 
 func benchmarking() bool { return flag.Lookup("test.bench").Value.String() != "" }
