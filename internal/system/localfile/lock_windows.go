@@ -10,9 +10,8 @@ import (
 )
 
 const (
-	deleteOnClose    = 0x04000000 // FILE_FLAG_DELETE_ON_CLOSE
-	sharingViolation = syscall.Errno(32)
-	noSharing        = 0
+	deleteOnClose = 0x04000000 // FILE_FLAG_DELETE_ON_CLOSE
+	noSharing     = 0
 )
 
 func tryLock(target string) (unlock func(), err error) {
