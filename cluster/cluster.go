@@ -138,7 +138,7 @@ func newCluster(cfg Config) *Cluster {
 	c.announcer.self.Store(&c.cfg.Self)
 	c.copyGuard = &copyGuard{c: c, instance: rand.Text(), began: c.cfg.Clock().Boot}
 	c.reachability = &reachability{c: c}
-	c.ownRemoval = &ownRemoval{c: c}
+	c.ownRemoval = newOwnRemoval(c)
 	c.leaderReport = &leaderReport{c: c}
 	c.topics = &topics{cfg: &c.cfg}
 	c.upkeep = &upkeep{c: c}

@@ -91,18 +91,32 @@ func (c *Cluster) unlessRemoved(handlers map[string]peer.Handler) map[string]pee
 // Remove removes a server from the cluster for good: its id is retired. Errors: *Refusal,
 // ErrNoLeader, ErrOutcomeUnknown.
 func (c *Cluster) Remove(ctx context.Context, id string) error {
-	err := c.onLeader(ctx, func(ctx context.Context, leader string) error {
-		return c.askLeader(ctx, leader, rpcRemove, id, c.membership.remove)
-	})
+	if id != c.cfg.Self.ID {
+		return c.askToRemove(ctx, id)
+	}
+	// A removed node hears from no leader again, so it must not wait for a leader to retry at.
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(c.ownRemoval.known, cancel)()
+	err := c.askToRemove(ctx, id)
 	// The leader closes its connections with a removed node, perhaps before its answer
 	// has arrived.
-	for id == c.cfg.Self.ID && errors.Is(err, peer.ErrOutcomeUnknown) && ctx.Err() == nil && c.ctx.Err() == nil {
+	for errors.Is(err, peer.ErrOutcomeUnknown) && ctx.Err() == nil && c.ctx.Err() == nil {
 		if confirmed, _ := c.ownRemoval.ask(c.otherVoters()); confirmed {
 			return nil
 		}
 		sleep(ctx, c.timing.Tick)
 	}
+	if c.ownRemoval.known.Err() != nil && errors.Is(err, peer.ErrOutcomeUnknown) {
+		return nil
+	}
 	return err
+}
+
+func (c *Cluster) askToRemove(ctx context.Context, id string) error {
+	return c.onLeader(ctx, func(ctx context.Context, leader string) error {
+		return c.askLeader(ctx, leader, rpcRemove, id, c.membership.remove)
+	})
 }
 
 // onLeader calls try until a leader has answered. Repeating it after an unknown outcome

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"jeton/cluster/peer"
@@ -132,6 +133,30 @@ func TestALeaderThatIsRemovedHandsOverFirst(t *testing.T) {
 			rest[1].commit(command{ID: "without it"})
 		})
 	}
+}
+
+// A removed node hears from no leader again, so it cannot retry its request.
+func TestANodeThatRemovesItselfAndLosesTheResponseLearnsTheOutcome(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		leader, gone := tm.leader(), tm.follower()
+		unlock, err := leader.membership.lock(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		ended := tm.removing(gone, gone)
+		synctest.Wait() // the request waits at the leader
+		tm.refuseCalls(tm.others(gone), []*member{gone})
+		tm.eventually("the request to be given up", func() bool { return gone.leaderID() == "" })
+		unlock()
+		if err := leader.Remove(within(t, patience), gone.self.ID); err != nil {
+			t.Fatal(err)
+		}
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestARemovalThatWouldEndTheClusterIsRefused(t *testing.T) {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"crypto/x509"
 	"errors"
 	"sync"
@@ -13,14 +14,22 @@ import (
 // undone, so the word of one member is not enough, not even the leader's: any member can
 // claim to lead.
 type ownRemoval struct {
-	c       *Cluster
-	learned sync.Once
-	claimed atomic.Bool // a voter says that this node was removed, and no majority confirms it
+	c         *Cluster
+	learned   sync.Once
+	known     context.Context // ends when this node learns of its removal
+	markKnown context.CancelFunc
+	claimed   atomic.Bool // a voter says that this node was removed, and no majority confirms it
+}
+
+func newOwnRemoval(c *Cluster) *ownRemoval {
+	known, markKnown := context.WithCancel(context.Background())
+	return &ownRemoval{c: c, known: known, markKnown: markKnown}
 }
 
 // learn ends this node's membership.
 func (o *ownRemoval) learn() {
 	o.c.leases.retire()
+	o.markKnown()
 	o.learned.Do(o.c.cfg.Removed)
 }
 
