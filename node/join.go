@@ -79,10 +79,11 @@ func (n *Node) requestJoin(ctx context.Context, t peer.JoinToken, self peer.Node
 		if errors.As(err, &refusal) || errors.As(err, &notYet) && time.Since(began) > joinPatience {
 			return joined, fmt.Errorf("the cluster refused this node: %w", err)
 		}
-		if errors.Is(err, errno.ECONNREFUSED) && !slices.ContainsFunc(t.Addresses, func(a string) bool { return !localOnly(a) }) {
-			err = fmt.Errorf("%w; if the cluster runs on a different machine, start its nodes with an address such as -E network.host=_site_, and create another token", err)
-		}
 		n.log.Warn("cannot join the cluster yet; trying again", "in", wait.String(), "error", err)
+		if wait == joinRetryMin && errors.Is(err, errno.ECONNREFUSED) && onlyForThisMachine(t) {
+			n.log.Warn("the join token works only on the cluster's own machine; to join from a different machine, " +
+				"start the cluster's nodes with an address such as -E network.host=_site_, and create another token")
+		}
 		select {
 		case <-time.After(wait):
 			wait = min(2*wait, joinRetryMax)
@@ -244,6 +245,10 @@ func (n *Node) keepBallot(b formation.Ballot) error {
 func LocalOnlyAddresses(joinToken string) []string {
 	t, _ := peer.ParseJoinToken(joinToken)
 	return slices.DeleteFunc(t.Addresses, func(a string) bool { return !localOnly(a) })
+}
+
+func onlyForThisMachine(t peer.JoinToken) bool {
+	return !slices.ContainsFunc(t.Addresses, func(a string) bool { return !localOnly(a) })
 }
 
 // localOnly reports whether no other machine can connect to the host:port.

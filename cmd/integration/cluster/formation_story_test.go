@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -423,12 +424,13 @@ func TestLocalOnlyAddressesOfAJoinTokenAreFound(t *testing.T) {
 func TestANodeExplainsAJoinTokenThatIsOnlyForTheClustersMachine(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		c := nodetest.Start(t, 1)
+		var log testkit.Log
+		c := nodetest.StartWith(t, 1, nodetest.Options{Tune: func(_ string, o *node.Options) { o.Logger = slog.New(slog.NewTextHandler(&log, nil)) }})
 		token := c.JoinToken()
 		c.Nodes[0].Stop()
-		err := c.Prepare("remote").TryStartFor(time.Second, token)
-		if err == nil || !strings.Contains(err.Error(), "if the cluster runs on a different machine, start its nodes with an address") {
-			t.Errorf("got %v", err)
+		testkit.WantError(t, c.Prepare("remote").TryStartFor(3*time.Second, token), "cannot reach the cluster")
+		if n := log.Count("the join token works only on the cluster's own machine"); n != 1 {
+			t.Errorf("the log explains the token %d times:\n%s", n, log.String())
 		}
 	})
 }
