@@ -5,7 +5,7 @@ package fsync
 
 import "sync/atomic"
 
-// TestSkips makes the process skip syncs while it is positive. Only package testkit may change it, so the
+// TestSkips makes the process skip syncs while it is positive. Only tests may change it, so the
 // program always syncs.
 var TestSkips atomic.Int32
 
