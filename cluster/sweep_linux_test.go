@@ -107,7 +107,8 @@ func sweep(t *testing.T, story sweepStory, lasts bool) {
 
 func sweepOneStep(t *testing.T, faults *disktest.Faults, story sweepStory, step int, lasts bool) {
 	struck, restarts := 0, 0
-	for nth := int64(1); ; nth++ {
+	stride := testkit.Stride(7)
+	for nth := int64(1 + step%stride); ; nth += int64(stride) {
 		c := &sweepCase{story: story, faults: faults, step: step, nth: nth, lasts: lasts}
 		synctest.Test(t, c.run)
 		if c.struck == nil {

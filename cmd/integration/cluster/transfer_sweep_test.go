@@ -174,13 +174,14 @@ func (s *transferScene) suffer(f transferFault, at stage, transferTime time.Dura
 }
 
 // TestAMajorityServesWhereverATransferStops tries each fault at each stage with SUITES=large. Otherwise each stage
-// gets one fault, in rotation, and only the middle of a follower's snapshot gets every fault.
+// gets one fault, in rotation, and only the middle of a follower's snapshot gets every fault. A plain
+// `go test` runs every fifth of those cases.
 func TestAMajorityServesWhereverATransferStops(t *testing.T) {
 	testkit.OnlyVirtual(t, "no connection can be given a fault")
 	testkit.Long(t)
 	t.Parallel()
 	const bySnapshot = "catch-up by snapshot"
-	turn := 0
+	turn, cases := 0, 0
 	for _, transfer := range []struct {
 		name    string
 		stages  []stage
@@ -219,6 +220,9 @@ func TestAMajorityServesWhereverATransferStops(t *testing.T) {
 				turn++
 			}
 			for _, fault := range faults {
+				if cases++; cases%testkit.Stride(5) != 0 {
+					continue
+				}
 				t.Run(fmt.Sprintf("%s/%s, %s/%s", transfer.name, at.cargo, at.part, fault.name), func(t *testing.T) {
 					t.Parallel()
 					testkit.Virtual(t, func(t *testing.T) { transfer.prepare(t).suffer(fault, at, 0) })

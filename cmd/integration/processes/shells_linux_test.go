@@ -32,19 +32,21 @@ var (
 	zsh = userShell{command: []string{"zsh", "-f", "+Z", "-i"}, quiet: "PS1= PS2=; unsetopt prompt_cr prompt_sp bg_nice"}
 )
 
-// inEveryShell follows a page in bash and zsh, with and without an HTTP proxy. A plain `go test` takes one
-// case of each shell.
+// inEveryShell follows a page in bash and zsh, with and without an HTTP proxy. A plain `go test` takes
+// only the hardest case that this machine can run.
 func inEveryShell(t *testing.T, story func(t *testing.T, r reader)) {
 	t.Helper()
+	_, err := exec.LookPath("zsh")
+	hasZsh := err == nil
 	for _, c := range []struct {
 		name  string
 		shell userShell
 		slow  bool
 	}{
-		{"bash behind a proxy", bash.behindProxy(), false},
-		{"zsh", zsh, false},
 		{"bash", bash, true},
-		{"zsh behind a proxy", zsh.behindProxy(), true},
+		{"bash behind a proxy", bash.behindProxy(), hasZsh},
+		{"zsh", zsh, true},
+		{"zsh behind a proxy", zsh.behindProxy(), false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

@@ -57,7 +57,7 @@ func TestAStartCanBeRepeatedAfterAFailedFileOperation(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	testkit.OnlyVirtual(t, "it starts hundreds of clusters")
-	stride := int64(29)
+	stride := int64(29 * testkit.Stride(3))
 	if testkit.Large.Chosen() {
 		stride = 1
 	}

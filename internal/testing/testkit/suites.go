@@ -64,3 +64,11 @@ func Long(t testing.TB) {
 		t.Skip("takes long: go test -short leaves it out")
 	}
 }
+
+// Stride returns the distance between the cases that a sweep runs: n in a plain `go test`, and 1 with Slow or Large.
+func Stride(n int) int {
+	if Slow.Chosen() || Large.Chosen() {
+		return 1
+	}
+	return n
+}

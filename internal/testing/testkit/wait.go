@@ -22,6 +22,7 @@ func Eventually[C Condition](t testing.TB, what string, condition C) {
 func EventuallyWithin[C Condition](t testing.TB, limit time.Duration, what string, condition C) {
 	t.Helper()
 	for began := time.Now(); ; {
+		asked := time.Now()
 		err := missing(condition)
 		if err == nil {
 			return
@@ -30,9 +31,18 @@ func EventuallyWithin[C Condition](t testing.TB, limit time.Duration, what strin
 		if waited > limit {
 			t.Fatalf("waited %s in vain for %s: %v", limit, what, err)
 		}
-		// Asking takes processor time, so a long wait asks more rarely.
-		time.Sleep(min(2*time.Millisecond+waited/20, time.Second))
+		// Asking takes processor time, so a long wait asks more rarely. So does a condition that is costly,
+		// such as one that starts a process.
+		time.Sleep(min(2*time.Millisecond+waited/20+restAfter(t, time.Since(asked)), time.Second))
 	}
+}
+
+// restAfter keeps a costly condition from taking more than a sixth of a core. Virtual time does not measure work.
+func restAfter(t testing.TB, took time.Duration) time.Duration {
+	if IsVirtual(t) {
+		return 0
+	}
+	return min(5*took, 250*time.Millisecond)
 }
 
 func missing[C Condition](condition C) error {
