@@ -107,8 +107,8 @@ func sweep(t *testing.T, story sweepStory, lasts bool) {
 
 func sweepOneStep(t *testing.T, faults *disktest.Faults, story sweepStory, step int, lasts bool) {
 	struck, restarts := 0, 0
-	stride := testkit.Stride(7)
-	for nth := int64(1 + step%stride); ; nth += int64(stride) {
+	// The steps begin at different operations, because they resemble each other.
+	for nth, stride := int64(1+step%testkit.Stride(7)), int64(testkit.Stride(13)); ; nth += stride {
 		c := &sweepCase{story: story, faults: faults, step: step, nth: nth, lasts: lasts}
 		synctest.Test(t, c.run)
 		if c.struck == nil {

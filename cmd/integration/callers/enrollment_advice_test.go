@@ -14,11 +14,11 @@ import (
 
 func TestARestoreNamesTheMachinesThatItLocksOut(t *testing.T) {
 	tell(t, 1, func(s *site) {
-		steady, again, late := s.enroll("shop/web/steady --expires 1h"), s.enroll("shop/web/again --expires 1h"), s.newDirectory()
+		steady, again, late := s.enroll("shop/web/steady --expires 15m"), s.enroll("shop/web/again --expires 15m"), s.newDirectory()
 		unused := s.ann.Succeeds("jeton token create shop/web/late --enroll").Stdout
 		backup := filepath.Join(s.TempDir(), "backup")
 		s.admin.Succeeds("jeton backup save " + backup)
-		time.Sleep(40 * time.Minute)
+		time.Sleep(10 * time.Minute)
 		s.machine(unused).Succeeds("jeton enroll " + late)
 		s.machine(s.ann.Succeeds("jeton token rotate shop/web/again --enroll").Stdout).Succeeds("jeton enroll " + again)
 		added := s.enroll("shop/web/added")

@@ -28,7 +28,7 @@ func TestAMachineMakesItsSecretAndItsLifetimeBeginsThen(t *testing.T) {
 	tell(t, 3, func(s *site) {
 		created := s.ann.Succeeds("jeton token create shop/web/host1 --enroll --expires 10m", "give this string to 'jeton enroll")
 		s.ann.Succeeds("jeton token show shop/web/host1", "(not enrolled)", "the string works until")
-		time.Sleep(50 * time.Minute)
+		time.Sleep(11 * time.Minute) // longer than the lifetime
 
 		dir := s.newDirectory()
 		enrolled := s.machine(created.Stdout).Succeeds("jeton enroll "+dir, "enrolled shop/web/host1", cli.Minute(time.Now().Add(10*time.Minute).UnixMilli()))
@@ -82,16 +82,16 @@ func TestAStringOnlyEnrollsAndIsInNoBackupOrLog(t *testing.T) {
 
 func TestASecondMachineIsRefusedAndReported(t *testing.T) {
 	tell(t, 1, func(s *site) {
-		m, dir := s.machine(s.ann.Succeeds("jeton token create shop/web/host1 --enroll --expires 1h").Stdout), s.newDirectory()
+		m, dir := s.machine(s.ann.Succeeds("jeton token create shop/web/host1 --enroll --enroll-within 15m --expires 15m").Stdout), s.newDirectory()
 		m.Succeeds("jeton enroll " + dir)
-		time.Sleep(40 * time.Minute)
+		time.Sleep(10 * time.Minute)
 		m.Succeeds("jeton token renew --identity "+dir, "renewed")
 		m.Succeeds("jeton enroll "+dir, "already enrolled")
 		if status := s.admin.Succeeds("jeton status"); strings.Contains(status.Text(), "two holders") {
 			s.Fatalf("repeating the command counts as a second machine:\n%s", status.Text())
 		}
 
-		time.Sleep(30 * time.Minute) // the string has expired too, but its owner must learn that somebody has used it
+		time.Sleep(8 * time.Minute) // the string has expired too, but its owner must learn that somebody has used it
 		m.Exits(1, "jeton enroll "+s.newDirectory(), "has already enrolled with this string", "--enroll --grace 0")
 		s.wantStatus(http.StatusOK, s.file(dir, "token"))
 		s.ann.Succeeds("jeton token list shop/web", "has two holders", "a second machine at 127.0.0.1:")
@@ -137,7 +137,7 @@ func (c *lossyConn) Read(p []byte) (int, error) {
 
 func TestALostResponseIsHarmlessEvenAfterTheStringHasExpired(t *testing.T) {
 	tell(t, 1, func(s *site) {
-		text, dir, on := s.ann.Succeeds("jeton token create shop/web/host1 --enroll").Stdout, s.newDirectory(), testkit.Machine(s.T)
+		text, dir, on := s.ann.Succeeds("jeton token create shop/web/host1 --enroll --enroll-within 5m").Stdout, s.newDirectory(), testkit.Machine(s.T)
 		on.Network = &lossy{Network: on.Network}
 		var out testkit.Log
 		p := &cli.Program{Stdin: strings.NewReader(text), Stdout: &out, Stderr: &out, Machine: on}
@@ -147,7 +147,7 @@ func TestALostResponseIsHarmlessEvenAfterTheStringHasExpired(t *testing.T) {
 		s.ann.Succeeds("jeton token list shop/web", "(renewable)")
 		s.machine("").Exits(1, "jeton token renew --identity "+dir, "is not enrolled")
 
-		time.Sleep(2 * time.Hour)
+		time.Sleep(10 * time.Minute)
 		s.machine(text).Succeeds("jeton enroll "+dir, "enrolled shop/web/host1")
 		s.wantStatus(http.StatusOK, s.file(dir, "token"))
 		if list := s.ann.Succeeds("jeton token list shop/web"); strings.Contains(list.Text(), "two holders") {
@@ -159,7 +159,7 @@ func TestALostResponseIsHarmlessEvenAfterTheStringHasExpired(t *testing.T) {
 func TestARotationRepairsAMachineThatSleptTooLong(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		dir := s.enroll("shop/web/host1 --expires 10m")
-		time.Sleep(time.Hour)
+		time.Sleep(15 * time.Minute)
 		s.machine("").Exits(1, "jeton proxy shop/orders=0 --identity "+dir, "jeton token rotate shop/web/host1 --enroll")
 		s.machine(s.ann.Succeeds("jeton token rotate shop/web/host1 --enroll").Stdout).Succeeds("jeton enroll " + dir)
 		s.wantStatus(http.StatusOK, s.file(dir, "token"))
@@ -171,17 +171,17 @@ func TestATokenThatAPersonDeliveredWorksUntilItsGracePeriodEnds(t *testing.T) {
 		dir := s.TempDir()
 		s.ann.Succeeds("jeton token create shop/web/host1 --output-file " + dir + "/token")
 		delivered := s.file(dir, "token")
-		late := s.ann.Succeeds("jeton token rotate shop/web/host1 --enroll --enroll-within 5m --grace 1h").Stdout
+		late := s.ann.Succeeds("jeton token rotate shop/web/host1 --enroll --enroll-within 5m --grace 15m").Stdout
 		time.Sleep(10 * time.Minute)
 		s.ann.Succeeds("jeton token list shop/web", "(not enrolled, string expired)")
 		s.machine(late).Exits(1, "jeton enroll "+dir, "has expired")
 		s.ann.Input(late).Exits(1, "jeton token revoke --value-file -", "nothing to revoke")
 
-		until := "the previous secret works until " + cli.Minute(time.Now().Add(50*time.Minute).UnixMilli())
+		until := "the previous secret works until " + cli.Minute(time.Now().Add(5*time.Minute).UnixMilli())
 		s.machine(s.ann.Succeeds("jeton token rotate shop/web/host1 --enroll", until).Stdout).Succeeds("jeton enroll " + dir)
 		s.wantStatus(http.StatusOK, delivered)
 		s.admin.Succeeds("jeton user left-behind ann", "service token shop/web/host1", "they may know its previous secret")
-		time.Sleep(time.Hour)
+		time.Sleep(6 * time.Minute)
 		s.wantStatus(http.StatusUnauthorized, delivered)
 		s.wantStatus(http.StatusOK, s.file(dir, "token"))
 		s.admin.Succeeds("jeton user left-behind ann", "enrolled token shop/web/host1")

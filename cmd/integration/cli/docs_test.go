@@ -78,8 +78,11 @@ func TestEveryLinkOfTheRunbooksCanBeFollowed(t *testing.T) {
 	t.Parallel()
 	at := commandtest.NewTerminal(t)
 	runbooks := at.Must("docs", "runbooks") + at.Must("docs", "recover-from-a-lost-majority")
+	targets := map[string]bool{}
 	for _, link := range regexp.MustCompile(`\]\(([^)]+)\)`).FindAllStringSubmatch(runbooks, -1) {
-		target := link[1]
+		targets[link[1]] = true
+	}
+	for target := range targets {
 		if strings.HasPrefix(target, "#") {
 			t.Errorf("a shell takes %s for a comment; write the page's name before it", target)
 		}
