@@ -138,6 +138,7 @@ func TestALeaderThatIsRemovedHandsOverFirst(t *testing.T) {
 // A removed node hears from no leader again, so it cannot retry its request.
 func TestANodeThatRemovesItselfAndLosesTheResponseLearnsTheOutcome(t *testing.T) {
 	t.Parallel()
+	testkit.OnlyVirtual(t, "the test cannot tell when the request waits at the leader")
 	testkit.Virtual(t, func(t *testing.T) {
 		tm := newTeam(t, 3)
 		leader, gone := tm.leader(), tm.follower()
