@@ -8,6 +8,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/internal/fanout"
 	"jeton/internal/filecompare"
+	"jeton/security/internal/filetokens"
 )
 
 // NodesHeader counts the nodes that a request to all nodes reached: `_nodes` on the wire.
@@ -50,7 +51,7 @@ const AskTimeout = 2 * time.Second
 func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]byte, error) {
 	return map[string]func(context.Context, []byte) ([]byte, error){
 		topicFileTokens: func(ctx context.Context, account []byte) ([]byte, error) {
-			return json.Marshal(s.files.Fresh(ctx).Names(string(account)))
+			return json.Marshal(filetokens.Names(ctx, s.files, string(account)))
 		},
 		filecompare.Topic:  s.directory.fileDigests,
 		topicFileValue:     s.hasFileValue,

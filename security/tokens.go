@@ -15,6 +15,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/errcode"
 	"jeton/security/account"
+	"jeton/security/internal/filetokens"
 	"jeton/security/internal/lifetime"
 	"jeton/security/internal/listing"
 	"jeton/security/token"
@@ -266,7 +267,7 @@ func (s *Service) MatchingCredentials(ctx context.Context, who Identity, namespa
 		c.FileTokens, c.Nodes = s.gatherFileTokens(ctx, principal)
 	} else {
 		c.Nodes = NodesHeader{Total: 1, Successful: 1}
-		for _, name := range s.files.Fresh(ctx).Names(principal) {
+		for _, name := range filetokens.Names(ctx, s.files, principal) {
 			c.FileTokens = append(c.FileTokens, FileToken{Name: name, Nodes: []string{c.NodeName}})
 		}
 	}

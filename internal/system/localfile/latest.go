@@ -34,10 +34,12 @@ func FollowParsed[T any](on machine.Machine, path string, log *slog.Logger, pars
 // Current returns the current value, never nil.
 func (l *Latest[T]) Current() *T { return l.current.Load() }
 
-// Fresh is Current after Follower.CatchUp, so its value includes the edit of a command that has just ended.
-func (l *Latest[T]) Fresh(ctx context.Context) *T {
-	l.follower.CatchUp(ctx)
-	return l.Current()
+func (l *Latest[T]) followedBy() *Follower { return l.follower }
+
+// CatchUp calls Follower.CatchUp for a Latest, or for a type that embeds a Latest. CatchUp is not a method,
+// because packages outside of internal export the methods of Latest.
+func CatchUp(ctx context.Context, latest interface{ followedBy() *Follower }) {
+	latest.followedBy().CatchUp(ctx)
 }
 
 // Invalid returns the invalid lines of the content that was last read.

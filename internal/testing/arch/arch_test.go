@@ -516,6 +516,10 @@ var rules = []rule{
 		pkg: "internal/system/longlock",
 	},
 	{
+		pkg:  "security/internal/filetokens",
+		ours: []string{"internal/system/localfile", "security/tokenfile"},
+	},
+	{
 		pkg: "internal/system/fsync",
 	},
 	{
