@@ -62,7 +62,7 @@ func TestASectionIsFoundByEveryNameThatAnOperatorSees(t *testing.T) {
 func TestASectionHasItsSubsectionsAndEndsBeforeTheNextSection(t *testing.T) {
 	t.Parallel()
 	section := commandtest.NewTerminal(t).Must("docs", "upgrade#keep-an-upgrade-reversible")
-	testkit.WantIn(t, section, "### With Helm", "helm upgrade")
+	testkit.WantIn(t, section, "### With Helm", "--set maxFeatureLevel=0")
 	if strings.Contains(section, "## Feature levels") {
 		t.Errorf("the section goes on:\n%s", section)
 	}

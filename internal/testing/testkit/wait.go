@@ -37,7 +37,7 @@ func EventuallyWithin[C Condition](t testing.TB, limit time.Duration, what strin
 	}
 }
 
-// restAfter keeps a costly condition from taking more than a sixth of a core. Virtual time does not measure work.
+// restAfter returns a pause that grows with the time that a condition took. Virtual time does not measure work.
 func restAfter(t testing.TB, took time.Duration) time.Duration {
 	if IsVirtual(t) {
 		return 0
