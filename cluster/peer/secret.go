@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"net"
 	"strings"
+	"sync/atomic"
 )
 
 // JoinSecret is the key derived from the secret that all nodes of a cluster were given.
@@ -24,9 +25,25 @@ type JoinSecret struct{ key []byte }
 // for each guess of an attacker who has seen a proof.
 const stretching = 600_000
 
-// NewJoinSecret derives the key from the secret's text. It takes 0.1 to 0.2 s.
+// lastSecret is the result of the latest NewJoinSecret, for nodes that start in the same process, or start again.
+var lastSecret atomic.Pointer[derivedSecret]
+
+type derivedSecret struct {
+	text, clusterName string
+	secret            *JoinSecret
+}
+
+// NewJoinSecret derives the key from the secret's text. It takes 0.1 to 0.2 s, unless the previous call had the
+// same arguments.
 func NewJoinSecret(text, clusterName string) (*JoinSecret, error) {
-	return stretch(text, clusterName, stretching)
+	if last := lastSecret.Load(); last != nil && last.text == text && last.clusterName == clusterName {
+		return last.secret, nil
+	}
+	secret, err := stretch(text, clusterName, stretching)
+	if err == nil {
+		lastSecret.Store(&derivedSecret{text, clusterName, secret})
+	}
+	return secret, err
 }
 
 func stretch(text, clusterName string, rounds int) (*JoinSecret, error) {

@@ -184,6 +184,27 @@ func TestAJoinSecretIsNotPrinted(t *testing.T) {
 	}
 }
 
+func TestARememberedKeyServesOnlyItsOwnTextAndCluster(t *testing.T) {
+	derive := func(text, clusterName string) string {
+		secret, err := NewJoinSecret(text, clusterName)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(secret.key)
+	}
+	first := derive(testSecret, "staging")
+	if derive(testSecret, "staging") != first {
+		t.Error("the same secret gives a different key")
+	}
+	second := derive(testSecret, "production")
+	if second == first {
+		t.Error("a different cluster gets the same key")
+	}
+	if derive(testSecret+" changed", "production") == second {
+		t.Error("a different text gives the same key")
+	}
+}
+
 func TestDerivingTheKeyTakesTime(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
