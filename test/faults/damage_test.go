@@ -175,12 +175,15 @@ func TestFaultsTheLeadersDiskTurnsReadOnly(t *testing.T) {
 	p.mount(t, "remount,abort")
 	c.mustReplaceLeader(p) // so the node has been sent a new term
 	tr.mustAcknowledge(5)
-	c.mustSayThatItsDiskHangs(p)
+	// If the log has just outgrown its mapping, the node must open the log again, and then ends as the start below does.
+	if logged(p, "it cannot be mapped into memory") == 0 {
+		c.mustSayThatItsDiskHangs(p)
+		_ = p.terminate(t.Context()) // it may report that it could not close its files
+	}
+	p.mustHaveEnded(c)
 	if logged(p, "read-only file system") == 0 {
 		t.Error("its log does not name the cause")
 	}
-	_ = p.terminate(t.Context()) // it may report that it could not close its files
-	p.mustHaveEnded(c)
 
 	p.mountAgain(t, "loop,ro")
 	must(t, p.start())
