@@ -18,7 +18,7 @@ var (
 	simSeed    = flag.Uint64("sim.seed", 1, "the first seed of the simulation")
 	simProfile = flag.String("sim.profile", "", "the only profile; by default all of them in turn")
 	simTrace   = flag.Bool("sim.trace", false, "log everything of a run that fails")
-	simRuns    = flag.Int("sim.runs", 40, "the number of runs, each with the next seed")
+	simRuns    = flag.Int("sim.runs", 40/testkit.Stride(2), "the number of runs, each with the next seed")
 	simFirst   = flag.Bool("sim.first", false, "stop at the first run that fails")
 )
 

@@ -34,10 +34,13 @@ func TestNoPageRepeatsAMisplacedToken(t *testing.T) {
 			}
 		}
 		fields := strings.Fields("account user role roles shown token description cluster days hours enabled q action show page next username other sort about name since until issuer trust claims url audience jwks jwks_url ca preset application privileges resources manage grant jwt value sealed service rule method path methods paths allow allow_accounts accounts people other_methods expires until")
-		for _, pattern := range console.Patterns() {
+		for i, pattern := range console.Patterns() {
 			method, path, _ := strings.Cut(pattern, " ")
 			name := strings.NewReplacer("/_console/", "", "{$}", "", "{other...}", "x//"+secret).Replace(path)
-			for _, field := range fields {
+			for j, field := range fields {
+				if (i+j)%testkit.Stride(5) != 0 {
+					continue
+				}
 				// The first value of a field counts. The others make the rest of the form valid.
 				form := []string{field + "=" + secret, secret + "=", "account=apps/ci", "user=kim", "role=new", "service=apps/api"}
 				if name == "revoke-tokens" {

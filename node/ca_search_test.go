@@ -36,7 +36,7 @@ func largeCASizes() []size {
 
 func caLimit() int {
 	if !testkit.Exhaustive.Chosen() {
-		return 3_000
+		return 3_000 / testkit.Stride(3)
 	}
 	return 20_000_000
 }

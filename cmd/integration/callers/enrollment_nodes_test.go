@@ -72,7 +72,7 @@ func TestEnrolledMachinesOutliveAllNodes(t *testing.T) {
 		for _, dir := range []string{guard, proxy, timer} {
 			s.wantURLs(dir, urls...)
 		}
-		time.Sleep(20 * time.Minute) // every token from before has expired
+		time.Sleep(10 * time.Minute) // every token from before has expired
 		call()
 	})
 }
@@ -176,7 +176,7 @@ func TestAMachineUsesNoAddressAtWhichADifferentClusterAnswers(t *testing.T) {
 
 // plainSite starts a cluster without TLS.
 func plainSite(t *testing.T) *site {
-	return newSite(t, nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{story.TokenServiceOn, story.AuditOn}}))
+	return newSite(t, nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{story.TokenServiceOn, story.AuditOn, shortLogins}}))
 }
 
 func TestWithoutTLSOnlyEnrollingAgainRepairsRunningProcesses(t *testing.T) {
@@ -192,7 +192,7 @@ func TestWithoutTLSOnlyEnrollingAgainRepairsRunningProcesses(t *testing.T) {
 		s.machine("").Exits(1, "jeton token renew --identity "+guard, "(from "+guard+"/url)", "has been replaced")
 
 		s.machine(s.ann.Succeeds("jeton token rotate shop/orders/a --enroll --grace 0").Stdout).Succeeds("jeton enroll " + guard)
-		time.Sleep(25 * time.Minute)
+		time.Sleep(loginLifetime + time.Minute)
 		if status, body, err := testkit.Get(s.T, s.proxyURL, ""); err != nil || status != http.StatusServiceUnavailable || !strings.Contains(body, "cannot log in") || !strings.Contains(body, proxy+"/url") {
 			s.Errorf("a proxy whose access token has expired answers %d %s, %v", status, body, err)
 		}
@@ -211,7 +211,7 @@ func TestAnUnusableFileDoesNotBreakARunningProcess(t *testing.T) {
 			s.Fatal(err)
 		}
 		testkit.WriteFile(s.T, proxy+"/url", "node0:9200")
-		time.Sleep(25 * time.Minute)
+		time.Sleep(11 * time.Minute) // the tokens from before have expired
 		call()
 	})
 }

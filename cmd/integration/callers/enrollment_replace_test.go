@@ -12,12 +12,13 @@ import (
 	"time"
 
 	"jeton/cmd/internal/commandtest"
+	"jeton/internal/testing/testkit"
 )
 
 func TestOnlyReplaceMovesRunningProcessesToADifferentCluster(t *testing.T) {
-	for name, start := range map[string][2]func(*testing.T) *site{
+	for name, start := range testkit.Sample(2, map[string][2]func(*testing.T) *site{
 		"without TLS": {plainSite, plainSite}, "to TLS": {plainSite, loneSite}, "from TLS": {loneSite, plainSite}, "with TLS": {loneSite, loneSite},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				staging, production := start[0](t), start[1](t)
@@ -84,7 +85,7 @@ func TestARecoveryLocksNoMachineOut(t *testing.T) {
 		s.addNode()
 		time.Sleep(3 * time.Minute)
 		s.leave(survivor)
-		time.Sleep(25 * time.Minute)
+		time.Sleep(loginLifetime + time.Minute)
 		call()
 		s.machine(s.ann.Succeeds("jeton token rotate shop/web/asleep --enroll").Stdout).Succeeds("jeton enroll " + asleep)
 	})

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
@@ -36,8 +37,14 @@ func inVirtualTime(t *testing.T, play func(*testing.T)) {
 	testkit.Virtual(t, play)
 }
 
+// An access token lives shorter than by default, because waiting for its end takes processor time even in virtual time.
+const (
+	loginLifetime = 4 * time.Minute
+	shortLogins   = "xpack.security.authc.token.timeout=4m"
+)
+
 func tlsSite(t *testing.T, nodes int) *site {
-	return newSite(t, nodetest.StartWith(t, nodes, nodetest.Options{Settings: []string{story.TokenServiceOn, story.AuditOn, "xpack.security.http.ssl.enabled=true"}}))
+	return newSite(t, nodetest.StartWith(t, nodes, nodetest.Options{Settings: []string{story.TokenServiceOn, story.AuditOn, shortLogins, "xpack.security.http.ssl.enabled=true"}}))
 }
 
 func newSite(t *testing.T, c *nodetest.Cluster) *site {

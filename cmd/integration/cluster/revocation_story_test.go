@@ -102,7 +102,7 @@ func TestARevocationUnderTrafficIsFinalOnEveryNode(t *testing.T) {
 	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
 		c := withASlowFollower(t)
-		for what, prepare := range revocations() {
+		for what, prepare := range testkit.Sample(2, revocations()) {
 			for i, at := range c.Nodes {
 				testkit.Case(t, what+" at "+at.Name, func(t *testing.T) {
 					words := strings.NewReplacer(" ", "-", "'", "").Replace(what)

@@ -17,7 +17,7 @@ func TestALogThatReturnsAfterItsRepairCostsOneMoreRepair(t *testing.T) {
 	testkit.OnlyVirtual(t, "it cannot wait until the nodes are idle")
 	halve := func(log string) error { return os.Truncate(log, 8192) }
 	overwrite := func(s *site, log, old string) { s.must(os.WriteFile(log, []byte(old), 0o600)) }
-	for how, c := range map[string]struct {
+	for how, c := range testkit.Sample(2, map[string]struct {
 		lose    func(log string) error
 		putBack func(s *site, log, old string)
 	}{
@@ -30,7 +30,7 @@ func TestALogThatReturnsAfterItsRepairCostsOneMoreRepair(t *testing.T) {
 			s.must(os.Mkdir(filepath.Dir(log), 0o700))
 			overwrite(s, log, old)
 		}},
-	} {
+	}) {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
 			testkit.Virtual(t, func(t *testing.T) {

@@ -72,7 +72,7 @@ func TestARunningNodeWhoseLogIsLostRepairsItselfAndStaysAlive(t *testing.T) {
 			s.must(err)
 		}
 	}
-	for how, damage := range map[string]func(*site, *nodetest.Node){
+	for how, damage := range testkit.Sample(2, map[string]func(*site, *nodetest.Node){
 		"deleted":            func(s *site, n *nodetest.Node) { s.must(os.Remove(story.LogFile(n))) },
 		"its directory gone": func(s *site, n *nodetest.Node) { s.must(os.RemoveAll(filepath.Dir(story.LogFile(n)))) },
 		"emptied":            (*site).emptyLog,
@@ -89,7 +89,7 @@ func TestARunningNodeWhoseLogIsLostRepairsItselfAndStaysAlive(t *testing.T) {
 				return log
 			})(s, n)
 		},
-	} {
+	}) {
 		for role, choose := range map[string]func(*nodetest.Cluster) *nodetest.Node{"leader": (*nodetest.Cluster).Leader, "follower": (*nodetest.Cluster).Follower} {
 			t.Run(role+" "+how, func(t *testing.T) {
 				t.Parallel()

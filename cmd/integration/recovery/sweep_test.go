@@ -25,7 +25,7 @@ import (
 )
 
 var (
-	sweepWays = flag.Int("sweep.ways", 60, "in how many ways each data directory is damaged")
+	sweepWays = flag.Int("sweep.ways", 60/testkit.Stride(2), "in how many ways each data directory is damaged")
 	sweepSeed = flag.Uint64("sweep.seed", 1, "the seed of the damage")
 )
 

@@ -181,7 +181,7 @@ func TestEveryCredentialEndsAtEveryEntranceOfEveryNode(t *testing.T) {
 		story.Must(t, c.Nodes[0], http.MethodPut, "/_jeton/service/"+openService, admitsEveryAccount)
 		guards, count := guardEachNode(t, c, openService), 0
 		for _, kind := range slices.Sorted(maps.Keys(endings)) {
-			for _, how := range slices.Sorted(maps.Keys(endings[kind])) {
+			for how := range testkit.Sample(2, endings[kind]) {
 				count++
 				testkit.Case(t, kind+"/"+how, func(t *testing.T) {
 					s := &stage{t: t, c: c, provider: provider, guards: guards, name: fmt.Sprint("caller", count), turn: count}

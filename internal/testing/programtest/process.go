@@ -25,10 +25,16 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
+// passwordHashing is lowered as in nodetest, because the default cost takes an eighth of these tests' processor time.
+const passwordHashing = "JETON_XPACK_SECURITY_AUTHC_PASSWORD_HASHING_ALGORITHM"
+
 // Main is the TestMain of a package that starts the program. The test binary is then the program,
 // and calls main.
 func Main(m *testing.M, main func()) {
 	if testkit.IsProgram() {
+		if _, chosen := os.LookupEnv(passwordHashing); !chosen {
+			_ = os.Setenv(passwordHashing, "bcrypt4")
+		}
 		main()
 	}
 	// nohup has processes ignore SIGHUP, and a script's & has them ignore SIGINT. Those that a process

@@ -2,6 +2,8 @@ package testkit
 
 import (
 	"fmt"
+	"iter"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -71,4 +73,15 @@ func Stride(n int) int {
 		return 1
 	}
 	return n
+}
+
+// Sample returns the cases of a table that a test runs: every Stride(n)-th, in the order of their names.
+func Sample[Case any](n int, cases map[string]Case) iter.Seq2[string, Case] {
+	return func(yield func(string, Case) bool) {
+		for names := range slices.Chunk(slices.Sorted(maps.Keys(cases)), Stride(n)) {
+			if !yield(names[0], cases[names[0]]) {
+				return
+			}
+		}
+	}
 }
