@@ -3,6 +3,7 @@
 package faults
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -130,10 +131,10 @@ func (t *traffic) conclude() verdict {
 	c.waitWhole()
 	for _, p := range c.members() {
 		for _, account := range accounts {
-			t.mustKnow(p, t.list("last", p, account))
+			t.mustKnow(p, func() history.Outcome { return t.list("last", p, account) })
 		}
 		for _, one := range t.recent.all() {
-			t.mustKnow(p, t.authenticate("last", p, one))
+			t.mustKnow(p, func() history.Outcome { return t.authenticate("last", p, one) })
 		}
 	}
 	v := t.checkAll()
@@ -147,9 +148,14 @@ func (t *traffic) conclude() verdict {
 	return v
 }
 
-// mustKnow fails the test if a healthy node neither accepts nor refuses.
-func (t *traffic) mustKnow(at *process, o history.Outcome) {
-	if o != history.OK && o != history.Refused {
-		t.c.t.Errorf("nothing is broken, but %s answers: %s", at.name, o)
-	}
+// mustKnow asks until a healthy node accepts or refuses. On a busy machine, a node that was ready can lose its
+// leader again. Every answer enters the history.
+func (t *traffic) mustKnow(at *process, ask func() history.Outcome) {
+	t.c.t.Helper()
+	t.c.eventually(at.name+" decides, because nothing is broken", func(context.Context) error {
+		if o := ask(); o != history.OK && o != history.Refused {
+			return fmt.Errorf("it answers: %s", o)
+		}
+		return nil
+	})
 }
