@@ -21,27 +21,28 @@ import (
 // It is valid for one cluster.name, and is never sent.
 type JoinSecret struct{ key []byte }
 
-// stretching is the number of PBKDF2 rounds. They cost 0.1 to 0.2 s at each start, and
-// for each guess of an attacker who has seen a proof.
+// stretching is the number of PBKDF2 rounds. They cost 0.1 to 0.2 s at each start of a
+// process, and for each guess of an attacker who has seen a proof.
 const stretching = 600_000
 
 // lastSecret is the result of the latest NewJoinSecret, for nodes that start in the same process, or start again.
 var lastSecret atomic.Pointer[derivedSecret]
 
 type derivedSecret struct {
-	text, clusterName string
-	secret            *JoinSecret
+	input  [sha256.Size]byte // a digest, so that the secret's text does not stay in memory
+	secret *JoinSecret
 }
 
 // NewJoinSecret derives the key from the secret's text. It takes 0.1 to 0.2 s, unless the previous call had the
 // same arguments.
 func NewJoinSecret(text, clusterName string) (*JoinSecret, error) {
-	if last := lastSecret.Load(); last != nil && last.text == text && last.clusterName == clusterName {
+	input := sha256.Sum256(fmt.Appendf(nil, "%q%q", clusterName, text))
+	if last := lastSecret.Load(); last != nil && last.input == input {
 		return last.secret, nil
 	}
 	secret, err := stretch(text, clusterName, stretching)
 	if err == nil {
-		lastSecret.Store(&derivedSecret{text, clusterName, secret})
+		lastSecret.Store(&derivedSecret{input, secret})
 	}
 	return secret, err
 }

@@ -208,7 +208,7 @@ func TestARememberedKeyServesOnlyItsOwnTextAndCluster(t *testing.T) {
 func TestDerivingTheKeyTakesTime(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
-	if _, err := NewJoinSecret(testSecret, "jeton"); err != nil {
+	if _, err := stretch(testSecret, "jeton", stretching); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("each start of a node, and each guess, takes %v", time.Since(began))
