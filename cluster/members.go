@@ -94,7 +94,7 @@ func (c *Cluster) Remove(ctx context.Context, id string) error {
 	if id != c.cfg.Self.ID {
 		return c.askToRemove(ctx, id)
 	}
-	// A removed node hears from no leader again, so it must not wait for a leader to retry at.
+	// A removed node never hears from a leader again, so it stops retrying once it learns of its removal.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(c.ownRemoval.known, cancel)()

@@ -36,7 +36,7 @@ func largeCASizes() []size {
 
 func caLimit() int {
 	if !testkit.Exhaustive.Chosen() {
-		return 3_000 / testkit.Stride(3)
+		return 3_000
 	}
 	return 20_000_000
 }
@@ -50,7 +50,7 @@ func TestNoOrderOfARotationSeparatesMembers(t *testing.T) {
 	for _, z := range list {
 		t.Run(z.name, func(t *testing.T) {
 			t.Parallel()
-			f := newCASearch(t, z).explore(caLimit())
+			f := newCASearch(t, z).explore(caLimit() / testkit.Stride(3))
 			t.Logf("%s: %d states", z.name, f.states)
 			if f.why != "" || f.cut && testkit.Exhaustive.Chosen() {
 				t.Errorf("cut off: %v%s", f.cut, tellCA(f))

@@ -176,7 +176,9 @@ func TestFaultsTheLeadersDiskTurnsReadOnly(t *testing.T) {
 	c.mustReplaceLeader(p) // so the node has been sent a new term
 	tr.mustAcknowledge(5)
 	// If the log has just outgrown its mapping, the node must open the log again, and then ends as the start below does.
-	if logged(p, "it cannot be mapped into memory") == 0 {
+	const unmapped = "it cannot be mapped into memory"
+	testkit.Eventually(t, "the node to notice", func() bool { return logged(p, unmapped)+logged(p, "the disk takes no writes") > 0 })
+	if logged(p, unmapped) == 0 {
 		c.mustSayThatItsDiskHangs(p)
 		_ = p.terminate(t.Context()) // it may report that it could not close its files
 	}

@@ -3,7 +3,6 @@
 package faults
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -129,12 +128,13 @@ func (t *traffic) conclude() verdict {
 	c.repair()
 	t.stop()
 	c.waitWhole()
+	deadline := time.Now().Add(patience)
 	for _, p := range c.members() {
 		for _, account := range accounts {
-			t.mustKnow(p, func() history.Outcome { return t.list("last", p, account) })
+			t.mustKnow(p, deadline, func() history.Outcome { return t.list("last", p, account) })
 		}
 		for _, one := range t.recent.all() {
-			t.mustKnow(p, func() history.Outcome { return t.authenticate("last", p, one) })
+			t.mustKnow(p, deadline, func() history.Outcome { return t.authenticate("last", p, one) })
 		}
 	}
 	v := t.checkAll()
@@ -149,13 +149,14 @@ func (t *traffic) conclude() verdict {
 }
 
 // mustKnow asks until a healthy node accepts or refuses. On a busy machine, a node that was ready can lose its
-// leader again. Every answer enters the history.
-func (t *traffic) mustKnow(at *process, ask func() history.Outcome) {
-	t.c.t.Helper()
-	t.c.eventually(at.name+" decides, because nothing is broken", func(context.Context) error {
-		if o := ask(); o != history.OK && o != history.Refused {
-			return fmt.Errorf("it answers: %s", o)
+// leader again. Every answer enters the history, which is checked after a failure too.
+func (t *traffic) mustKnow(at *process, deadline time.Time, ask func() history.Outcome) {
+	for o := ask(); o != history.OK && o != history.Refused; o = ask() {
+		if time.Now().After(deadline) {
+			t.c.t.Errorf("nothing is broken, but %s answers: %s", at.name, o)
+			return
 		}
-		return nil
-	})
+		t.c.t.Logf("%s answers: %s; asking again", at.name, o)
+		pause(t.c.t.Context(), time.Second)
+	}
 }

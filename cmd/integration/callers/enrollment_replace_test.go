@@ -17,7 +17,8 @@ import (
 
 func TestOnlyReplaceMovesRunningProcessesToADifferentCluster(t *testing.T) {
 	for name, start := range testkit.Sample(2, map[string][2]func(*testing.T) *site{
-		"without TLS": {plainSite, plainSite}, "to TLS": {plainSite, loneSite}, "from TLS": {loneSite, plainSite}, "with TLS": {loneSite, loneSite},
+		"plain to plain": {plainSite, plainSite}, "plain to TLS": {plainSite, loneSite},
+		"TLS to plain": {loneSite, plainSite}, "TLS to TLS": {loneSite, loneSite},
 	}) {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {

@@ -3,6 +3,7 @@
 package callers_test
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"path/filepath"
@@ -37,11 +38,10 @@ func inVirtualTime(t *testing.T, play func(*testing.T)) {
 	testkit.Virtual(t, play)
 }
 
-// An access token lives shorter than by default, because waiting for its end takes processor time even in virtual time.
-const (
-	loginLifetime = 4 * time.Minute
-	shortLogins   = "xpack.security.authc.token.timeout=4m"
-)
+// Access tokens expire sooner than by default, because waiting takes processor time even in virtual time.
+const loginLifetime = 4 * time.Minute
+
+var shortLogins = fmt.Sprintf("xpack.security.authc.token.timeout=%.0fs", loginLifetime.Seconds())
 
 func tlsSite(t *testing.T, nodes int) *site {
 	return newSite(t, nodetest.StartWith(t, nodes, nodetest.Options{Settings: []string{story.TokenServiceOn, story.AuditOn, shortLogins, "xpack.security.http.ssl.enabled=true"}}))

@@ -25,7 +25,8 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-// passwordHashing is lowered as in nodetest, because the default cost takes an eighth of these tests' processor time.
+// passwordHashing is the variable that gives a node cheap hashes, as nodetest does. It overrides jeton.yml, so a test
+// of a different algorithm must set this variable or use -E.
 const passwordHashing = "JETON_XPACK_SECURITY_AUTHC_PASSWORD_HASHING_ALGORITHM"
 
 // Main is the TestMain of a package that starts the program. The test binary is then the program,

@@ -67,7 +67,7 @@ func Long(t testing.TB) {
 	}
 }
 
-// Stride returns the distance between the cases that a sweep runs: n in a plain `go test`, and 1 with Slow or Large.
+// Stride returns the factor by which a test reduces its cases: n in a plain `go test`, and 1 with Slow or Large.
 func Stride(n int) int {
 	if Slow.Chosen() || Large.Chosen() {
 		return 1

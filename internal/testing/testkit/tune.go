@@ -16,8 +16,8 @@ var lastingDir = os.TempDir()
 // through Main. The garbage collector runs less often, unless GOGC is set. Temporary files are in memory, unless
 // TMPDIR is set. The test's own process skips syncs, because not every machine has a directory in memory.
 //
-// Benchmarks must measure the real disk and the usual collector, so they keep everything. So do the runs with
-// RealTime, in which a slow disk brings about other orders of events.
+// Benchmarks must measure the real disk and the usual collector, so Tune changes nothing for them. The same holds for
+// runs with RealTime, in which a slow disk brings about other orders of events.
 func Tune() {
 	if !flag.Parsed() {
 		flag.Parse()
@@ -34,8 +34,8 @@ func Tune() {
 	}
 }
 
-// RealSyncs makes the whole process sync again until the test ends. Call it before a node starts, because a
-// node's log decides when it is opened.
+// RealSyncs makes the whole process sync again until the test ends. Call it before a node starts, because
+// the Raft log reads this setting only when it is opened.
 func RealSyncs(t testing.TB) {
 	fsync.TestSkips.Add(-1)
 	t.Cleanup(func() { fsync.TestSkips.Add(1) })
