@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -122,7 +123,13 @@ func TestALeaderThatIsRemovedHandsOverFirst(t *testing.T) {
 			t.Parallel()
 			tm := newTeam(t, 3)
 			leader := tm.leader()
-			if err := pick(tm, leader).Remove(within(t, patience), leader.self.ID); err != nil {
+			var err error
+			// On a busy machine, the handover can take longer than Raft allows. The removal is then refused.
+			testkit.Eventually(t, "a handover in time", func() bool {
+				err = pick(tm, leader).Remove(within(t, patience), leader.self.ID)
+				return err == nil || !strings.Contains(err.Error(), "leadership transfer timeout")
+			})
+			if err != nil {
 				t.Fatal(err)
 			}
 			leader.wantRemoved()

@@ -178,6 +178,7 @@ func TestAResponseThatNeverEndsStopsWithTheContext(t *testing.T) {
 		_ = http.NewResponseController(w).Flush()
 		cancel()
 		<-r.Context().Done()
+		panic(http.ErrAbortHandler) // a return would end the response, which the client may still read
 	})
 	if _, err := n.Fetch(ctx, trust.Issuer{JWKSURL: issuerURL + "/slow", CA: n.ca}); err == nil {
 		t.Error("the fetch succeeded")
