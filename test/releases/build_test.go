@@ -16,7 +16,7 @@ const (
 	fifthRelease   = "8e6a1936"
 	sixthRelease   = "66b49c23"
 	seventhRelease = "a248c1ed"
-	latestRelease  = "d3eca76a"
+	latestRelease  = "a6f9f061"
 )
 
 // The feature levels of the releases to which a cluster can return. The working tree may have a higher level.
