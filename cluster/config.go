@@ -113,6 +113,10 @@ type Config struct {
 	Topics   map[string]Handler
 	Logger   *slog.Logger
 	Timing   Timing
+	// Floor is the lowest feature level at which this node works with others; 0: any. StoredLevel returns the
+	// level that Dir has reached, and changes nothing there. It is needed only with a Floor.
+	Floor       int
+	StoredLevel func() int
 	// Removed is called once, when this node learns that it was removed from the cluster;
 	// Fatal once, when it can no longer follow the log. The error is an *integrity.Damage if
 	// that is the cause. Open returns such an error too.

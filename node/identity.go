@@ -54,6 +54,8 @@ type identity struct {
 	Format int    `json:"format"`
 	ID     string `json:"id"`
 	Phase  phase  `json:"phase"`
+	// Level is a feature level that the cluster has reached, or 0 if none was recorded.
+	Level int `json:"level,omitempty"`
 }
 
 // The formats of a data directory. In checkedFormat, its store may have checksums, which earlier releases would
@@ -154,11 +156,27 @@ func (id *identity) setFormat(format int) error {
 	return nil
 }
 
+// setLevel saves the level, if it is a higher one.
+func (id *identity) setLevel(level int) error {
+	id.mu.Lock()
+	defer id.mu.Unlock()
+	previous := id.Level
+	if level <= previous {
+		return nil
+	}
+	id.Level = level
+	err := id.save(id.Format, id.Phase)
+	if err != nil {
+		id.Level = previous
+	}
+	return err
+}
+
 func (id *identity) save(format int, p phase) error {
 	if err := id.checkOwnDirectoryLocked(); err != nil {
 		return err
 	}
-	err := integrity.WriteJSON(id.path(identityFile), &identity{Format: format, ID: id.ID, Phase: p})
+	err := integrity.WriteJSON(id.path(identityFile), &identity{Format: format, ID: id.ID, Phase: p, Level: id.Level})
 	if err == nil || errors.Is(err, localfile.ErrNotDurable) {
 		id.stored = id.ID
 	}

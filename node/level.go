@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 
+	"jeton/cluster/raftstore"
+	"jeton/fsm"
 	"jeton/internal/problem"
 )
 
@@ -11,6 +13,25 @@ import (
 // every entry that its release supports, so a setting below the cluster's level causes no outage.
 func (n *Node) maxLevel() int {
 	return min(n.state.Level(), cmp.Or(n.opts.Settings.NodeMaxFeatureLevel, n.state.Level()))
+}
+
+// storedLevel returns a feature level that the data directory has reached, or 0 if it cannot be read.
+// Opening the log then reports the cause.
+func (n *Node) storedLevel() int {
+	if n.id.Level >= fsm.OldestLevel {
+		return n.id.Level
+	}
+	// Only the first start after an upgrade reads the state twice. Opening the log would change the directory.
+	remains, err := raftstore.ReadRemains(n.id.path(raftDir), n.id.path(savedDir), n.id.ID)
+	if err != nil {
+		return 0
+	}
+	defer remains.Close()
+	m := fsm.New()
+	if _, err := remains.Read(m); err != nil {
+		return 0
+	}
+	return m.Current().Level()
 }
 
 // levelWarning says what node.max_feature_level holds back, or that it cannot keep an upgrade reversible.
@@ -25,7 +46,6 @@ func (n *Node) levelWarning() problem.Problem {
 	case limit < current:
 		return problem.LevelLimited.At(n.Name(), fmt.Sprintf("node.max_feature_level of %s is %d, but the cluster is already at level %d and cannot go back", n.Name(), limit, current), reset)
 	}
-	// Released commands recognize this sentence by its words.
 	return problem.LevelLimited.At(n.Name(), fmt.Sprintf("%s holds the feature level at %d, although its release supports %d", n.Name(), limit, supported),
 		"remove node.max_feature_level once you need no rollback")
 }

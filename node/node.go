@@ -68,8 +68,8 @@ type Options struct {
 	// UpkeepInterval is how often token uses are recorded and expired records are
 	// purged; 0 is a minute.
 	UpkeepInterval time.Duration
-	// Level limits the feature level, so that tests can run a node of an older
-	// release. 0 is fsm.Level.
+	// Level is the newest feature level that the node knows, so that tests can run nodes of
+	// different releases. 0 is fsm.Level.
 	Level int
 	// Now is the machine's clock; nil is time.Now.
 	Now func() time.Time
@@ -377,6 +377,8 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 		Roots:       n.certs.pool,
 		Bootstrap:   bootstrap,
 		Level:       n.maxLevel(),
+		Floor:       fsm.OldestLevel,
+		StoredLevel: n.storedLevel,
 		Secret:      n.secret,
 		Hosts:       n.opts.Settings.SeedHosts,
 		Cluster:     n.clusterName,

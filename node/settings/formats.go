@@ -15,6 +15,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"jeton/fsm"
 	"jeton/internal/text/bytesize"
 	"jeton/security/audit"
 	"jeton/security/token"
@@ -219,6 +220,13 @@ func countFormat(field *int, least, most int) format {
 		n, err := strconv.Atoi(text)
 		return n, err == nil && least <= n && n <= most
 	})
+}
+
+// featureLevelFormat refuses a level at which this release could change nothing.
+func featureLevelFormat(field *int) format {
+	f := countFormat(field, fsm.OldestLevel, 1000)
+	f.allowed += "; to upgrade a cluster of a lower level, stop all nodes, remove this setting, and start all of them with this release"
+	return f
 }
 
 // maxListed bounds a list of names or hosts.

@@ -1,0 +1,50 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// refuseOldMembers returns an error if the cluster is below Config.Floor, and a running member cannot reach it.
+// Such a member could not read this node's entries. The check comes before the log is opened, so that the
+// previous release can still start on this directory.
+func (c *Cluster) refuseOldMembers() error {
+	if c.cfg.Floor == 0 || len(c.book.IDs()) < 2 || c.cfg.StoredLevel() >= c.cfg.Floor {
+		return nil
+	}
+	if err := c.findOldMembers(); err != nil {
+		return err
+	}
+	c.background.Go(c.watchOldMembers)
+	return nil
+}
+
+// watchOldMembers stops this node if an old member starts after it, and before the level has risen.
+func (c *Cluster) watchOldMembers() {
+	below := func() bool { return c.ctx.Err() == nil && c.cfg.Registry.Level() < c.cfg.Floor }
+	for c.sleepAbout(c.timing.Heartbeat); below(); c.sleepAbout(c.timing.Heartbeat) {
+		// Once the level has risen, it is the old member that has to stop.
+		if err := c.findOldMembers(); err != nil && below() {
+			c.cfg.Fatal(err)
+			return
+		}
+	}
+}
+
+// findOldMembers returns an error that names the running members below the floor.
+func (c *Cluster) findOldMembers() error {
+	var names []string
+	for id, level := range c.levelsOf(c.book.IDs(), c.port.Call) {
+		if level < c.cfg.Floor {
+			names = append(names, c.name(id))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	slices.Sort(names)
+	return fmt.Errorf("the members [%s] hold the cluster below feature level %d, so it cannot be upgraded node by node: "+
+		"stop all nodes, remove their setting node.max_feature_level, and start all of them with this release; "+
+		"or start the previous release here again", strings.Join(names, ", "), c.cfg.Floor)
+}
