@@ -114,7 +114,7 @@ func TestAJoinIsRefusedWithAReason(t *testing.T) {
 		"a removed node's id":    {tm.newToken(member), returning, csr, "was removed"},
 		"no certificate request": {tm.newToken(member), peer.Node{ID: peer.NewID(), Name: "new"}, []byte("hello"), "certificate request"},
 	} {
-		_, err := peer.RequestJoin(within(t, patience), c.token, c.node, 1, c.csr)
+		_, err := peer.RequestJoinWith(within(t, patience), new(net.Dialer).DialContext, c.token, c.node, 1, c.csr)
 		if err == nil {
 			t.Errorf("%s: joined", about)
 			continue
@@ -150,7 +150,7 @@ func TestAWrongJoinTokenIsRefusedFirst(t *testing.T) {
 	} {
 		wrong := tm.newToken(voter)
 		wrong.Secret = "guessed"
-		_, err := peer.RequestJoin(within(t, patience), wrong, c.node, c.level, csr)
+		_, err := peer.RequestJoinWith(within(t, patience), new(net.Dialer).DialContext, wrong, c.node, c.level, csr)
 		if refusal, ok := errors.AsType[*peer.Refusal](err); !ok || refusal.Reason != "unknown join token" {
 			t.Errorf("%s: %v", about, err)
 		}
@@ -208,7 +208,7 @@ func TestABadCertificateRequestDoesNotSpendTheToken(t *testing.T) {
 	tm := newTeam(t, 1)
 	only := tm.leader()
 	token, node := tm.newToken(only), peer.Node{ID: peer.NewID(), Name: "new"}
-	_, err := peer.RequestJoin(within(t, patience), token, node, 1, []byte("no request"))
+	_, err := peer.RequestJoinWith(within(t, patience), new(net.Dialer).DialContext, token, node, 1, []byte("no request"))
 	wantRefusal(t, err, "certificate request")
 	if n := only.nodes(); n != 1 {
 		t.Errorf("%d nodes are recorded, want only the first", n)
@@ -351,7 +351,7 @@ func TestTheLeaderDoesNotCallBackForAWrongToken(t *testing.T) {
 	token := tm.newToken(tm.leader())
 	token.Secret = "guessed"
 	_, csr := newCSR(t)
-	_, err = peer.RequestJoin(within(t, patience), token, peer.Node{ID: peer.NewID(), Name: "new", TransportAddress: l.Addr().String()}, 1, csr)
+	_, err = peer.RequestJoinWith(within(t, patience), new(net.Dialer).DialContext, token, peer.Node{ID: peer.NewID(), Name: "new", TransportAddress: l.Addr().String()}, 1, csr)
 	wantRefusal(t, err, "unknown join token")
 	if _ = l.Close(); <-called == nil {
 		t.Error("the leader has connected to the address")

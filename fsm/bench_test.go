@@ -133,10 +133,9 @@ func BenchmarkCreate(b *testing.B) {
 	}
 	for _, kind := range []struct {
 		name   string
-		level  int
 		create func(int) Command
-	}{{"service token", Level, serviceToken}, {"access token", Level, accessToken}, {"access token at level 2", 2, accessToken}} {
-		base := &State{level: kind.level}
+	}{{"service token", serviceToken}, {"access token", accessToken}} {
+		base := &State{level: Level}
 		for i := range stored {
 			kind.create(i).apply(base)
 		}
@@ -155,7 +154,7 @@ func BenchmarkCreate(b *testing.B) {
 					m.current.Store(base)
 				}
 				var err error
-				if entries[i], err = EncodeAt(kind.level, proposals[i]); err == nil {
+				if entries[i], err = Encode(proposals[i]); err == nil {
 					err = m.Check(entries[i])
 				}
 				if err == nil && i == batch-1 {

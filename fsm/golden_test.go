@@ -67,9 +67,8 @@ func TestEntriesOfEveryVersionAreRead(t *testing.T) {
 
 func TestEntriesAreWrittenByteForByte(t *testing.T) {
 	for name, p := range goldenProposals {
-		for _, entry := range [][]byte{encode(t, p), encodeAt(t, Level, p)} {
-			wantGolden(t, fmt.Sprintf("testdata/entry/v%d/%s.bin", entry[0], name), entry)
-		}
+		entry := encode(t, p)
+		wantGolden(t, fmt.Sprintf("testdata/entry/v%d/%s.bin", entry[0], name), entry)
 	}
 }
 

@@ -34,8 +34,3 @@ func TestUnpackingCopiesNothing(t *testing.T) {
 	packed := pack(&ServiceToken{Metadata: []byte(strings.Repeat(" ", 1000))})
 	want(t, "allocations", testing.AllocsPerRun(10, func() { packed.unpack() }), 0)
 }
-
-func TestAStateDoesNotHoldAMissingToken(t *testing.T) {
-	s := New().Current()
-	want(t, "holds", s.Holds(s.PackedToken(fleet, "missing")), false)
-}

@@ -16,11 +16,9 @@ func init() {
 	goldenProposals["record_calls-reasons"] = Proposal{ID: "9f1c0701", Seen: 700, Command: &RecordCalls{goldenBatch, []ServiceCalls{{orders, 1767225500000, goldenReasons}}}}
 }
 
-func TestReasonsNeedTheirLevelAndSurviveSnapshots(t *testing.T) {
+func TestReasonsSurviveSnapshots(t *testing.T) {
 	s := newStory(t)
 	s.mustDo(putService(orders, 1))
-	want(t, "level without reasons", LevelOf(s.called(1, byWeb)), 4)
-	want(t, "level", LevelOf(s.called(1, byWeb, ofExpired)), ReasonsLevel)
 	s.mustDo(s.called(1, ofExpired, ofUnknown))
 	s.restore(saved(t, s.Machine))
 	want(t, "expired", s.counted(1)[ofExpired], 1)

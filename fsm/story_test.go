@@ -28,7 +28,7 @@ func (s *story) do(c Command) Code {
 // propose applies the proposal unchanged and returns its outcome.
 func (s *story) propose(p Proposal) Code {
 	s.t.Helper()
-	if err := s.Apply(s.Index()+1, encodeAt(s.t, Level, p)); err != nil {
+	if err := s.Apply(s.Index()+1, encode(s.t, p)); err != nil {
 		s.t.Fatalf("apply %s: %v", p, err)
 	}
 	o, known := s.Outcome(p.ID)
@@ -58,12 +58,7 @@ func (s *story) restore(data []byte) {
 
 func encode(t rapid.TB, p Proposal) []byte {
 	t.Helper()
-	return encodeAt(t, 1, p)
-}
-
-func encodeAt(t rapid.TB, level int, p Proposal) []byte {
-	t.Helper()
-	data, err := EncodeAt(level, p)
+	data, err := Encode(p)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -74,7 +74,7 @@ func TestABatchEqualsItsEntriesOneByOneAndChangesNoEarlierState(t *testing.T) {
 	}
 	for state, want := range published {
 		if !slices.Equal(all(state.tokens), want) || state.tokens.Len() != len(want) ||
-			slices.ContainsFunc(want, func(p PackedToken) bool { return !state.Holds(p) }) {
+			slices.ContainsFunc(want, func(p PackedToken) bool { found, _ := get(state.tokens, p.key()); return found != p }) {
 			t.Fatalf("the state at index %d has other tokens than after single entries", state.Index())
 		}
 	}

@@ -22,7 +22,7 @@ func (n *node) putOrdersAt(url string) {
 // acceptedAt lists the enforcement points that accept the token. The gateway "named" states the audience.
 func (n *node) acceptedAt(issued IssuedToken, audience string) string {
 	ctx := n.world.T.Context()
-	who, _ := n.AuthenticateAtGateway(ctx, accessOf(issued))
+	who, _ := n.AuthenticateFor(ctx, GatewayRequirement{Users: true}, accessOf(issued))
 	gateway := func(audience string) bool {
 		r := requires(RequireAccount, "*")
 		r.Audience = audience

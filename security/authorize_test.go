@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"time"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
@@ -267,14 +266,6 @@ var useCases = []struct {
 		},
 	},
 	{
-		"ExpiringCredentials", "cluster:admin/xpack/security/service_account/credential/list",
-		[]string{"manage_service_account", "read_security", "manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			_, _, err := s.ExpiringCredentials(ctx, who, time.Hour)
-			return err
-		},
-	},
-	{
 		"ImportKeys", "cluster:admin/xpack/security/user_managed_service_account/token/import",
 		[]string{"manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
@@ -301,14 +292,6 @@ var useCases = []struct {
 		[]string{"read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			return second(s.CallSummaryOf(ctx, who, "shop/orders"))
-		},
-	},
-	{
-		"ListImported", "cluster:admin/xpack/security/service_account/credential/list",
-		[]string{"manage_service_account", "read_security", "manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			_, err := s.ListImported(ctx, who, 0)
-			return err
 		},
 	},
 	{
@@ -348,14 +331,6 @@ var useCases = []struct {
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, err := s.SearchTokens(ctx, who, TokenSearch{})
-			return err
-		},
-	},
-	{
-		"TokenUses", "cluster:admin/xpack/security/service_account/credential/list",
-		[]string{"manage_service_account", "read_security", "manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			_, err := s.TokenUses(ctx, who)
 			return err
 		},
 	},
@@ -451,14 +426,6 @@ var useCases = []struct {
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, err := s.ExplainJWT(ctx, who, Assertion{})
-			return err
-		},
-	},
-	{
-		"AuditEvents", "cluster:admin/xpack/security/audit/get",
-		[]string{"read_audit", "manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			_, _, err := s.AuditEvents(ctx, who)
 			return err
 		},
 	},
@@ -736,7 +703,6 @@ var withoutIdentity = map[string]string{
 	"MaxTokenLifetime":      "is a limit that every refusal names",
 	"Permits":               "decides what to offer, and attempts nothing",
 	"Authenticate":          "creates the identity",
-	"AuthenticateAtGateway": "creates the identity",
 	"AuthenticateAssertion": "creates the identity",
 	"AuthenticateClient":    "creates the identity",
 	"AuthenticateFor":       "creates the identity",
@@ -754,11 +720,7 @@ var withoutIdentity = map[string]string{
 	"OAuthIssuer":           "discovery publishes it",
 	"AuthenticateSession":   "creates the identity",
 	"AuthenticatePassword":  "creates the identity",
-	"Basis":                 "deprecated; does nothing",
-	"Remember":              "deprecated; does nothing",
 	"ManyUses":              "says only when to call NoteUses",
-	"Recall":                "deprecated; does nothing",
-	"KeyAsBearer":           "only rewrites a header, before anybody is authenticated",
 	"Throttle":              "only pauses, before anybody is authenticated",
 	"TeamOf":                "only chooses a request's place in a queue, which no client sees",
 	"TeamOfGuard":           "the same, before anybody is authenticated",
@@ -797,7 +759,7 @@ var withoutIdentity = map[string]string{
 }
 
 // Operations for which every caller has the privilege, which no privilege grants, or which take what is required.
-var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "ReportProxy", "RotateServiceRoots", "RotateServiceRoot", "Addresses", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
+var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "ReportProxy", "RotateServiceRoots", "RotateServiceRoot", "Addresses", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
 
 // Nothing may be looked at before the identity.
 func TestNoUseCaseForgetsTheCheck(t *testing.T) {

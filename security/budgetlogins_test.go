@@ -26,7 +26,7 @@ func (n *node) hostsOf(t *testing.T, principal string, roles ...string) (logIn f
 		hosts[i], err = n.asBearer(created.Value)
 		expectPermitted(t, err)
 	}
-	return func(i int) error { return second(n.CreateAccessToken(t.Context(), hosts[i%2], nil)) }
+	return func(i int) error { return second(n.CreateAccessTokenFor(t.Context(), hosts[i%2], AccessRequest{})) }
 }
 
 func (n *node) loginBytes(prefix string) int64 {

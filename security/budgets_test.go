@@ -214,7 +214,7 @@ func TestTheAccessTokensOfANamespaceAreBounded(t *testing.T) {
 		expectPermitted(t, err)
 		callers = append(callers, who)
 	}
-	login := func(who Identity) error { return second(n.CreateAccessToken(t.Context(), who, nil)) }
+	login := func(who Identity) error { return second(n.CreateAccessTokenFor(t.Context(), who, AccessRequest{})) }
 	fill(t, func(i int) error { return login(callers[i%2]) })
 	expectPermitted(t, login(callers[2]))
 

@@ -110,7 +110,7 @@ var teamSteps = []struct {
 		return "", err
 	}},
 	{"obtain an access token", func(n *node, m move) (string, error) {
-		issued, err := n.CreateAccessToken(m.ctx, m.who, nil)
+		issued, err := n.CreateAccessTokenFor(m.ctx, m.who, AccessRequest{})
 		return issued.AccessToken, err
 	}},
 	{"put a trust", func(n *node, m move) (string, error) {

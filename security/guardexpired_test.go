@@ -34,7 +34,7 @@ func newOpenStreams(t *testing.T, services ...string) *openStreams {
 func (s *openStreams) add(name string, count int) {
 	s.t.Helper()
 	for range count {
-		issued, err := s.CreateAccessToken(s.t.Context(), s.worker, nil)
+		issued, err := s.CreateAccessTokenFor(s.t.Context(), s.worker, AccessRequest{})
 		if err != nil {
 			s.t.Fatal(err)
 		}

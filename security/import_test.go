@@ -125,14 +125,12 @@ func TestAUsersPasswordIsNotTakenForAKeyWithTheSameHash(t *testing.T) {
 		n.user(name)
 		password := "secret of " + name
 		expectImport(t, n, elastic, "1 0 0", keyOf("shop/annabelle", fmt.Sprint("guess", i), password))
-		header, err := n.KeyAsBearer(t.Context(), basic(name, password), false)
-		expectPermitted(t, err)
-		if who, err := n.AuthenticateAtGateway(t.Context(), header); err != nil || who.Token != nil {
+		if who, err := n.AuthenticateFor(t.Context(), GatewayRequirement{Users: true}, basic(name, password)); err != nil || who.Token != nil {
 			t.Errorf("%s: accepted as %s, %v, %v", name, who.Username, who.Token, err)
 		}
 	}
 	expectImport(t, n, elastic, "1 0 0", keyOf("shop/annabelle", "key", oldKey))
-	if who, err := n.AuthenticateAtGateway(t.Context(), basic("annabelle-marie", oldKey)); err != nil || who.Token == nil {
+	if who, err := n.AuthenticateFor(t.Context(), GatewayRequirement{Users: true}, basic("annabelle-marie", oldKey)); err != nil || who.Token == nil {
 		t.Errorf("a key under a user's name: %s, %v", who.Username, err)
 	}
 }

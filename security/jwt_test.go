@@ -234,7 +234,7 @@ func TestTheTrustOfAnotherTeamDoesNotLockAJWTOutOfItsGateway(t *testing.T) {
 		{requires(RequireAccount, "shop/*"), ""},
 		{requires(RequirePrivilege, "shop:read"), ""},
 	} {
-		who, err := p.n.AuthenticateAtGateway(t.Context(), "Bearer "+jwt, c.gateway.Conditions...)
+		who, err := p.n.AuthenticateFor(t.Context(), GatewayRequirement{Conditions: c.gateway.Conditions}, "Bearer "+jwt)
 		if c.want == "" {
 			expectRefusal(t, err, "several service accounts")
 		} else if err != nil || who.Username+" "+who.Workload.Trust != c.want || !p.n.passes(who, c.gateway) {
@@ -242,7 +242,7 @@ func TestTheTrustOfAnotherTeamDoesNotLockAJWTOutOfItsGateway(t *testing.T) {
 		}
 	}
 	p.account("apps/deploy", true)
-	_, err := p.n.AuthenticateAtGateway(t.Context(), "Bearer "+jwt, requires(RequireRole, "read").Conditions...)
+	_, err := p.n.AuthenticateFor(t.Context(), requires(RequireRole, "read"), "Bearer "+jwt)
 	expectRefusal(t, err, "several service accounts")
 }
 

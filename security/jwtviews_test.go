@@ -43,7 +43,7 @@ var gatewaysOfDeploy = map[string]GatewayRequirement{
 
 // atGateway returns who the JWT passes as, or why it is refused.
 func (p *platform) atGateway(jwt string, gateway GatewayRequirement) string {
-	who, err := p.n.AuthenticateAtGateway(p.n.world.T.Context(), "Bearer "+jwt, gateway.Conditions...)
+	who, err := p.n.AuthenticateFor(p.n.world.T.Context(), gateway, "Bearer "+jwt)
 	if err != nil {
 		return err.Error()
 	}
@@ -107,7 +107,7 @@ func BenchmarkJWTAtAGatewayByOtherTrusts(b *testing.B) {
 					p.atGateway(jwt, gateway) // builds the view
 					b.Run(fmt.Sprint(name, "/", count), func(b *testing.B) {
 						for b.Loop() {
-							if who, err := p.n.AuthenticateAtGateway(b.Context(), header, gateway.Conditions...); err != nil || who.Username != "apps/deploy" {
+							if who, err := p.n.AuthenticateFor(b.Context(), GatewayRequirement{Conditions: gateway.Conditions, Users: true}, header); err != nil || who.Username != "apps/deploy" {
 								b.Fatal(who.Username, err)
 							}
 						}

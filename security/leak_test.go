@@ -106,7 +106,7 @@ func TestANodeWhoseLatestUsesAreUnknownIsNamed(t *testing.T) {
 	expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", "a", oldKey))
 	other.Dead = true
 	f, err := n.InspectValue(t.Context(), elastic, token.SecretFrom(oldKey))
-	list, listErr := n.ListImported(t.Context(), elastic, 0)
+	list, listErr := n.ListTokens(t.Context(), elastic, TokenFilter{Imported: true})
 	expectPermitted(t, err, listErr)
 	if want := []string{other.Member.Name}; !slices.Equal(f.UsesMissingFrom, want) || !slices.Equal(list.UsesMissingFrom, want) {
 		t.Errorf("%v and %v, want %v", f.UsesMissingFrom, list.UsesMissingFrom, want)

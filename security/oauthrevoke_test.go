@@ -122,12 +122,12 @@ func TestAnAccessTokenIsNotPromisedForLongerThanItsSecret(t *testing.T) {
 	if _, err := n.RotateServiceToken(t.Context(), elastic, "apps", "worker", "token1", lasting(time.Minute)); err != nil {
 		t.Fatal(err)
 	}
-	if i, err := n.CreateAccessToken(t.Context(), who, nil); err != nil || i.ExpiresIn != time.Minute {
+	if i, err := n.CreateAccessTokenFor(t.Context(), who, AccessRequest{}); err != nil || i.ExpiresIn != time.Minute {
 		t.Errorf("after a rotation during the request it expires in %v, %v", i.ExpiresIn, err)
 	}
 	ending := n.createOwn("token2", TokenOptions{Expiration: time.Minute})
 	n.world.Later(time.Minute - time.Millisecond)
-	_, err := n.CreateAccessToken(t.Context(), n.expectAccepted(presented(ending)), nil)
+	_, err := n.CreateAccessTokenFor(t.Context(), n.expectAccepted(presented(ending)), AccessRequest{})
 	expectError(t, err, refused("the credential expires in less than a second: use a newer one"))
 }
 
@@ -149,6 +149,6 @@ func TestIntrospectionReportsTheEndOfTheGracePeriod(t *testing.T) {
 func TestAScopeThatNamesAMissingRoleSaysSo(t *testing.T) {
 	n := oneNode(t)
 	n.account(true, "lost")
-	_, err := n.CreateAccessToken(t.Context(), n.expectAccepted(presented(n.createOwn("token1", TokenOptions{}))), []string{"lost"})
+	_, err := n.CreateAccessTokenFor(t.Context(), n.expectAccepted(presented(n.createOwn("token1", TokenOptions{}))), AccessRequest{Scope: []string{"lost"}})
 	expectError(t, err, &GrantError{invalidScope, "service account [apps/worker] has the role [lost], but that role does not exist: create it"})
 }

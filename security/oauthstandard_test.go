@@ -12,7 +12,7 @@ import (
 // accessFor returns an access token that a service account creates with its token.
 func (n *node) accessFor(b token.Bearer) IssuedToken {
 	n.world.T.Helper()
-	i, err := n.CreateAccessToken(n.world.T.Context(), n.expectAccepted(presented(b)), nil)
+	i, err := n.CreateAccessTokenFor(n.world.T.Context(), n.expectAccepted(presented(b)), AccessRequest{})
 	if err != nil {
 		n.world.T.Fatal(err)
 	}
@@ -83,14 +83,14 @@ func TestTheValidAccessTokensOfASecretAreLimited(t *testing.T) {
 	}
 	full := &GrantError{invalidRequest, "the client_secret already has 1000 valid access tokens, the limit: " +
 		"let the client reuse each access token until it expires, revoke unused ones at /oauth2/revoke, or give each instance of the client its own service token"}
-	_, err := n.CreateAccessToken(t.Context(), who, nil)
+	_, err := n.CreateAccessTokenFor(t.Context(), who, AccessRequest{})
 	expectError(t, err, full)
 	n.accessFor(second)
 	if err := n.RevokeToken(t.Context(), who, token.SecretFrom(last.AccessToken)); err != nil {
 		t.Fatal(err)
 	}
 	n.accessFor(first)
-	_, err = n.CreateAccessToken(t.Context(), who, nil)
+	_, err = n.CreateAccessTokenFor(t.Context(), who, AccessRequest{})
 	expectError(t, err, full)
 	n.world.Later(accessLife)
 	n.accessFor(first)
@@ -101,7 +101,7 @@ func TestATokenFromAFileGetsNoAccessToken(t *testing.T) {
 	n := w.node(fileLine(w, "filed", "secret of the file"))
 	n.bootstrap()
 	for _, authorization := range []string{bearer(fleet, "filed", "secret of the file"), basic(ReservedUser, password)} {
-		_, err := n.CreateAccessToken(t.Context(), n.expectAccepted(authorization), nil)
+		_, err := n.CreateAccessTokenFor(t.Context(), n.expectAccepted(authorization), AccessRequest{})
 		if refused, ok := errors.AsType[*GrantError](err); !ok || refused.Code != InvalidClient {
 			t.Errorf("%v", err)
 		}

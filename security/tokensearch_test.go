@@ -47,7 +47,7 @@ func TestTokensAreSearched(t *testing.T) {
 			t.Errorf("%+v finds %d: %s, %v; want %d: %s", c.search, page.Total, got, err, c.total, c.want)
 		}
 	}
-	uses, err := n.TokenUses(t.Context(), elastic)
+	uses, err := n.TokenUsesOf(t.Context(), elastic, nil)
 	if err != nil || uses[fleet].Tokens != 2 || uses["apps/worker"].Tokens != 4 {
 		t.Error(uses, err)
 	}

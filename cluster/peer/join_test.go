@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"reflect"
 	"slices"
 	"strings"
@@ -165,7 +166,7 @@ func TestTheTokensSecretIsSentOnlyToTheCluster(t *testing.T) {
 			fake := newImpostor(t, cert)
 			token := token
 			token.Addresses = []string{fake.address}
-			_, err := RequestJoin(within(t, patience), token, Node{Name: "new"}, 1, nil)
+			_, err := RequestJoinWith(within(t, patience), new(net.Dialer).DialContext, token, Node{Name: "new"}, 1, nil)
 			if err == nil {
 				t.Fatal("joined")
 			}
@@ -179,13 +180,13 @@ func TestTheTokensSecretIsSentOnlyToTheCluster(t *testing.T) {
 	}
 	t.Run("the next address is tried", func(t *testing.T) {
 		token.Addresses = []string{testkit.FreeAddress(t), newImpostor(t, *sign(t, newCA(t), "node1")).address, member.address}
-		if _, err := RequestJoin(within(t, patience), token, Node{Name: "new"}, 1, nil); err != nil {
+		if _, err := RequestJoinWith(within(t, patience), new(net.Dialer).DialContext, token, Node{Name: "new"}, 1, nil); err != nil {
 			t.Fatal(err)
 		}
 	})
 	t.Run("the error names all addresses", func(t *testing.T) {
 		token.Addresses = []string{testkit.FreeAddress(t), testkit.FreeAddress(t)}
-		_, err := RequestJoin(within(t, patience), token, Node{Name: "new"}, 1, nil)
+		_, err := RequestJoinWith(within(t, patience), new(net.Dialer).DialContext, token, Node{Name: "new"}, 1, nil)
 		wantError(t, err, token.Addresses...)
 		var refusal *Refusal
 		if errors.As(err, &refusal) {

@@ -35,7 +35,7 @@ func stranger(t *testing.T, address int, to *node) *tls.Conn {
 func askJoin(t *testing.T, to *node) error {
 	t.Helper()
 	token := JoinToken{CA: Fingerprint(parse(t, to.ca.Certificate).Raw), Addresses: []string{to.address}}
-	_, err := RequestJoin(within(t, patience), token, Node{Name: "new"}, 1, nil)
+	_, err := RequestJoinWith(within(t, patience), new(net.Dialer).DialContext, token, Node{Name: "new"}, 1, nil)
 	return err
 }
 

@@ -3,7 +3,6 @@ package raftstore
 import (
 	"bytes"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -250,15 +249,15 @@ func TestASnapshotThatIsGoneIsDamageEvenIfTheLogIsEmpty(t *testing.T) {
 	testkit.WantError(t, err, "is damaged", "entries up to 100")
 }
 
-func TestASalvagedStoreEndsBeforeTheFirstDamagedEntry(t *testing.T) {
+func TestTheRemainsOfAStoreEndBeforeTheFirstDamagedEntry(t *testing.T) {
 	t.Parallel()
 	dir, _ := withSnapshot(t)
 	flipText(t, filepath.Join(dir, logFile), "entry 15;")
-	salvaged := filepath.Join(t.TempDir(), "salvaged")
-	reached, err := Salvage(dir, salvaged, slog.New(slog.DiscardHandler))
+	r, err := ReadRemains(dir, "", "")
 	must(t, err)
-	if s := openDisk(t, salvaged); reached != 20 || s.SnapshotEnd() != 10 || held(t, s.Log) != [2]uint64{11, 14} {
-		t.Errorf("it had reached %d; the snapshot ends at %d, and the log has %v", reached, s.SnapshotEnd(), held(t, s.Log))
+	defer r.Close()
+	if h := r.history; h.snapshot.meta.Index != 10 || h.end.Index != 14 {
+		t.Errorf("the snapshot ends at %d, and the entries at %d", h.snapshot.meta.Index, h.end.Index)
 	}
 }
 

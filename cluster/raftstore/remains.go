@@ -104,8 +104,9 @@ func (r *Remains) Close() {
 // Read applies the remains to the machine, like Store.Read.
 func (r *Remains) Read(m Machine) (Contents, error) { return r.readBy(Store{}).Read(m) }
 
-// Recover replaces the directory to by the store of a new cluster, like the function Recover. It needs room for
-// only one snapshot.
+// Recover replaces the directory to by the store of a new cluster of one node with the id. last is applied as an
+// entry at the last index, and is part of the snapshot with which the new cluster begins; the log is then empty.
+// It needs room for only one snapshot.
 func (r *Remains) Recover(to, id string, m Machine, last []byte, log *slog.Logger) error {
 	s, err := r.newStore(to, log)
 	if err != nil {

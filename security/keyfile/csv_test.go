@@ -21,7 +21,7 @@ func TestAFileIsReadAsSpreadsheetsSaveIt(t *testing.T) {
 		`"account", "name", "note", "value", "expires"` + "\n" + `"shop/api", "old ", "a,` + "\n" + `""b""", "KEY", "2030-01-02T01:00:00.000+01:00"`,
 		"account,name,value,expires\nshop/api,old,KEY,2030-01-02 00:00:00+00\nshop/api,old,KEY,2030-01-02 0:00",
 	} {
-		if rows, errs := Parse(strings.ReplaceAll(text, "KEY", key)); errs != nil || len(rows) != 1 || rows[0].Key != want {
+		if rows, errs := parse(strings.ReplaceAll(text, "KEY", key)); errs != nil || len(rows) != 1 || rows[0].Key != want {
 			t.Errorf("%q: %v, %v", text, rows, errs)
 		}
 	}
@@ -50,7 +50,7 @@ func TestAnErrorNamesItsRowAndNeverTheKey(t *testing.T) {
 		header + "a/b,c,KEY\na/b,d,KEY":        "row 4: row 3 has the same key",
 		header + "a/b,c,KEY\na/b,c,KEY2":       "row 4: row 3 has the same account",
 	} {
-		_, errs := Parse(strings.ReplaceAll(text, "KEY", key))
+		_, errs := parse(strings.ReplaceAll(text, "KEY", key))
 		if got := fmt.Sprint(errs); !strings.Contains(got, want) || strings.Contains(got, key) {
 			t.Errorf("%q: %s", text, got)
 		}
@@ -60,11 +60,11 @@ func TestAnErrorNamesItsRowAndNeverTheKey(t *testing.T) {
 func TestJoinedFilesMayRepeatTheirHeader(t *testing.T) {
 	const first = "account,name,value,note\na/b,one," + key + "1,\n"
 	for _, header := range []string{"account,name,value,note", "\ufeffAccount, Name,Value,Note", "\ufeff\"account\",\"name\",\"value\",\"note\""} {
-		if rows, errs := Parse(first + header + "\na/b,two," + key + "2,\n"); errs != nil || len(rows) != 2 || rows[1].Line != 4 {
+		if rows, errs := parse(first + header + "\na/b,two," + key + "2,\n"); errs != nil || len(rows) != 2 || rows[1].Line != 4 {
 			t.Errorf("%q: %v, %v", header, rows, errs)
 		}
 	}
-	_, errs := Parse(first + "account,value,name\na/b," + key + "2,two\n")
+	_, errs := parse(first + "account,value,name\na/b," + key + "2,two\n")
 	if len(errs) != 1 || !strings.HasPrefix(errs[0].Error(), "row 3: it is a second header") {
 		t.Errorf("a header with other columns: %v", errs)
 	}
@@ -85,13 +85,18 @@ func TestACommentOrAFenceIsNamed(t *testing.T) {
 		"value,account,name\n#NAME?,a/b,c":  "row 2: a spreadsheet",
 		"#,account,name,value\n#1,a/b,c,xy": "the value is too short",
 	} {
-		_, errs := Parse(strings.ReplaceAll(text, "KEY", key))
+		_, errs := parse(strings.ReplaceAll(text, "KEY", key))
 		if got := fmt.Sprint(errs); len(errs) != 1 || !strings.Contains(got, want) || strings.Contains(got, key) {
 			t.Errorf("%q: %s", text, got)
 		}
 	}
-	rows, errs := Parse("id,account,name,value\n# 1,a/b,c,eyJhbGciOiJSUzI1NiJ9.eyJpc3MiOiJodHRwczovL2EuZXhhbXBsZSJ9.c2lnbmF0dXJl")
+	rows, errs := parse("id,account,name,value\n# 1,a/b,c,eyJhbGciOiJSUzI1NiJ9.eyJpc3MiOiJodHRwczovL2EuZXhhbXBsZSJ9.c2lnbmF0dXJl")
 	if errs != nil || len(rows) != 1 || !strings.Contains(rows[0].Warning, "like a comment") || !strings.Contains(rows[0].Warning, "is a JWT") {
 		t.Errorf("a valid row that looks like a comment: %v, %v", rows, errs)
 	}
+}
+
+func parse(text string) ([]Row, []RowError) {
+	f := Read(text, nil)
+	return f.Rows, f.Errors
 }

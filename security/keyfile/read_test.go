@@ -60,13 +60,13 @@ func TestWhatStandsInForAKeyIsRefused(t *testing.T) {
 		"Windows-1252":   {key + "\xe9"},
 	} {
 		for _, value := range values {
-			if _, errs := Parse("account,name,value\na/b,c," + value); len(errs) != 1 || !strings.Contains(errs[0].Reason, cause) {
+			if _, errs := parse("account,name,value\na/b,c," + value); len(errs) != 1 || !strings.Contains(errs[0].Reason, cause) {
 				t.Errorf("%q: %v", value, errs)
 			}
 		}
 	}
 	for _, value := range []string{"\n", "NULL", strings.Repeat("*", 24), nilUUID} {
-		if _, errs := Parse(fmt.Sprintf("account,name,sha256\na/b,c,%x", sha256.Sum256([]byte(value)))); !strings.Contains(fmt.Sprint(errs), "placeholder") {
+		if _, errs := parse(fmt.Sprintf("account,name,sha256\na/b,c,%x", sha256.Sum256([]byte(value)))); !strings.Contains(fmt.Sprint(errs), "placeholder") {
 			t.Errorf("the hash of %q: %v", value, errs)
 		}
 	}
@@ -81,13 +81,13 @@ func TestAFileIsReadAsDatabasesExportIt(t *testing.T) {
 		"," + base64.StdEncoding.EncodeToString(raw[:]) + ",1893456000123": 1893456000123,
 		"," + base64.RawURLEncoding.EncodeToString(raw[:]) + ",infinity":   0,
 	} {
-		rows, errs := Parse("account,name,value,sha256,expires\na/b,c," + cells)
+		rows, errs := parse("account,name,value,sha256,expires\na/b,c," + cells)
 		if errs != nil || rows[0].SHA256 != sum || rows[0].Expires != expires {
 			t.Errorf("%s: %v, %v", cells, rows, errs)
 		}
 	}
 	for _, cells := range []string{sum[:42] + "0,", sum + ",20301231", sum + ",47848"} {
-		if rows, errs := Parse("account,name,sha256,expires\na/b,c," + cells); errs == nil {
+		if rows, errs := parse("account,name,sha256,expires\na/b,c," + cells); errs == nil {
 			t.Errorf("%s is read as %v", cells, rows)
 		}
 	}
@@ -97,7 +97,7 @@ func TestRolesAreAListAndAnEmptyCellNarrowsNothing(t *testing.T) {
 	for cell, want := range map[string][]string{
 		"": nil, "[]": {}, "a": {"a"}, `"a, b"`: {"a", "b"}, "a;b": {"a", "b"}, `"[""a"",""b""]"`: {"a", "b"}, `"{a,b}"`: {"a", "b"},
 	} {
-		rows, errs := Parse(withColumn("Roles", cell))
+		rows, errs := parse(withColumn("Roles", cell))
 		if errs != nil || !slices.Equal(rows[0].RoleList(), want) || (rows[0].RoleList() == nil) != (want == nil) {
 			t.Errorf("%s: %v, %v", cell, rows, errs)
 		}
@@ -115,7 +115,7 @@ func TestAFileOfManyCellsOrMistakesIsRefusedInLittleMemory(t *testing.T) {
 	} {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		_, errs := Parse(c.file)
+		_, errs := parse(c.file)
 		runtime.ReadMemStats(&after)
 		if allocated := after.TotalAlloc - before.TotalAlloc; len(errs) == 0 || !strings.HasPrefix(errs[0].Error(), c.want) || allocated > 256<<20 {
 			t.Errorf("%s: %d MiB, %v", name, allocated>>20, errs[:min(1, len(errs))])
@@ -128,7 +128,7 @@ func TestRolesCountTowardsTheSizeOfAFile(t *testing.T) {
 	for i := range 3 {
 		file += fmt.Sprintf("a/b,k%d,%s%d,%s%d\n", i, key, i, strings.Repeat("r;", maxEntries/3), i)
 	}
-	if _, errs := Parse(file); !strings.Contains(fmt.Sprint(errs), "split it") {
+	if _, errs := parse(file); !strings.Contains(fmt.Sprint(errs), "split it") {
 		t.Error(errs)
 	}
 }

@@ -41,7 +41,7 @@ func withCounter(t testing.TB) (*replicated, *Counter) {
 }
 
 func (s *replicated) propose(_ context.Context, c fsm.Command) (fsm.Code, error) {
-	entry, err := fsm.EncodeAt(fsm.Level, fsm.Proposal{ID: rand.Text(), Seen: s.Index(), Command: c})
+	entry, err := fsm.Encode(fsm.Proposal{ID: rand.Text(), Seen: s.Index(), Command: c})
 	if err != nil {
 		return "", err
 	}

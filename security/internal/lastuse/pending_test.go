@@ -90,7 +90,7 @@ func TestLargeTokensAreNotedInShortSteps(t *testing.T) {
 	var all []fsm.TokenUse
 	for i := range 5 {
 		token := fsm.ServiceToken{Account: fleet, Name: fmt.Sprint(i), ID: "id", Roles: []string{strings.Repeat("r", maxRewritten/2)}}
-		entry, err := fsm.EncodeAt(fsm.Level, fsm.Proposal{ID: token.Name, Seen: state.Index(), Command: &fsm.CreateServiceToken{Token: token}})
+		entry, err := fsm.Encode(fsm.Proposal{ID: token.Name, Seen: state.Index(), Command: &fsm.CreateServiceToken{Token: token}})
 		if err = cmp.Or(err, state.Apply(state.Index()+1, entry)); err != nil {
 			t.Fatal(err)
 		}
