@@ -37,7 +37,6 @@ func TestADeclarationMarksOnlyTheRowsOfItsInstanceAndOnlyOnce(t *testing.T) {
 	s := storyAtLevel(t, FleetLevel)
 	note := s.heartbeat("a", 1000)
 	note.Guard = &OutageGuard{Key: "shop/catalog/1", Service: "shop/catalog", Node: "a", Outage: anHour, Instance: "g"}
-	want(t, "level of a row with an instance", LevelOf(note), FleetLevel)
 	s.mustDo(note)
 	declaredBy := func() string {
 		if row, _ := s.Current().Outages().Guard("shop/catalog/1"); row.Forgotten != nil {

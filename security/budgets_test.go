@@ -163,7 +163,7 @@ func TestAnUpgradedClusterOnlyWarnsUntilTheBudgetIsSet(t *testing.T) {
 	testkit.Long(t)
 	n := newWorld(t).node()
 	n.bootstrapAtFirstLevel(n.world.Secret(password))
-	for _, level := range []int{4, fsm.BudgetLevel} {
+	for _, level := range []int{4, fsm.Level} {
 		n.propose(&fsm.RaiseLevel{Level: level, Members: []string{n.Member.ID}})
 	}
 	n.putRole("shop-admin", delegating(`"shop/*"`, ``))

@@ -1,6 +1,7 @@
 package security
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"strings"
 	"testing"
@@ -56,16 +57,23 @@ func TestATeamRevivesItsKeysThatWereInForceAfterTheUpgrade(t *testing.T) {
 	n := newWorld(t).node()
 	n.bootstrapAtFirstLevel(n.world.Secret(password))
 	n.propose(&fsm.RaiseLevel{Level: 4, Members: []string{n.Member.ID}})
-	for _, name := range []string{"api", "web"} {
-		n.propose(&fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop/" + name}})
+	imported := func(name, value string) fsm.ServiceToken {
+		return fsm.ServiceToken{Account: "shop/api", Name: name, ID: name, Hash: fsm.ImportedHash(sha256.Sum256([]byte(value)), name)}
 	}
-	n.putRole("shop-admin", delegating(`"shop/*"`, `"shop-*"`))
-	ann := n.user("ann", "shop-admin")
-	early, kept := keyOf("shop/api", "early", oldKey), keyOf("shop/api", "kept", oldKey+"2")
-	expectImport(t, n, ann, "2 0 0", early, kept)
-	revokeKey(t, n, "shop", "early")
+	// This release changes nothing at level 4, so these are entries that an old one has left in the log.
+	for i, c := range []fsm.Command{
+		&fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop/api"}},
+		&fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop/web"}},
+		&fsm.ImportServiceTokens{Receipts: true, Tokens: []fsm.ServiceToken{imported("early", oldKey), imported("kept", oldKey+"2")}},
+		&fsm.DeleteServiceToken{Account: "shop/api", Name: "early"},
+	} {
+		entry, err := fsm.Encode(fsm.Proposal{ID: fmt.Sprint("old", i), Seen: n.State.Index(), Command: c})
+		expectPermitted(t, err, n.Log.Commit(t.Context(), 0, entry))
+	}
 
 	n.propose(&fsm.RaiseLevel{Level: fsm.Level, Members: []string{n.Member.ID}})
+	n.putRole("shop-admin", delegating(`"shop/*"`, `"shop-*"`))
+	ann, early := n.user("ann", "shop-admin"), keyOf("shop/api", "early", oldKey)
 	revokeKey(t, n, "shop", "kept")
 	expectRevival(t, n, ann, "1 0 0", keyOf("shop/web", "moved", oldKey+"2"))
 	expectRevival(t, n, ann, "1 0 0", keyOf("shop/web", "new", oldKey+"3"))

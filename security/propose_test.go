@@ -67,20 +67,22 @@ func TestAProposalWhoseOutcomeIsDroppedBeforeItIsReadIsUnknown(t *testing.T) {
 	n.Log.ExpectTrips(1, 0)
 }
 
-// later is a command of the latest level.
-var later = &fsm.SetMemberVoting{}
+// nextLevel is the feature level of a later release, and later a command that needs it.
+const nextLevel = fsm.Level + 1
 
-// mixed is a cluster of three at the first level, of which the second one runs an older
-// release.
+var later = &fsm.PutRecord{Record: fsm.Record{Fields: fsm.Fields{Level: nextLevel}}}
+
+// mixed is a cluster of three, of which all but the second one run a later release.
 func mixed(t *testing.T) (first, second, third *node) {
 	t.Helper()
 	w := newWorld(t)
+	w.Level = nextLevel
 	first = w.node()
-	w.Level = 1
-	second = w.node()
 	w.Level = 0
+	second = w.node()
+	w.Level = nextLevel
 	third = w.node()
-	first.bootstrapAtFirstLevel(w.Secret(password))
+	first.bootstrap()
 	return first, second, third
 }
 
@@ -94,7 +96,7 @@ func TestAChangeThatAnOlderMemberDoesNotSupportIsRefusedWithItsName(t *testing.T
 			t.Errorf("again %v, %v: want ErrUpgradeFirst", again, err)
 		}
 	}
-	if entries := first.world.Entries(); entries != 1 {
+	if entries := first.world.Entries(); entries != 2 {
 		t.Errorf("the log has %d entries, one of which is new to a member", entries)
 	}
 }
@@ -102,7 +104,7 @@ func TestAChangeThatAnOlderMemberDoesNotSupportIsRefusedWithItsName(t *testing.T
 // A node that has not heard of it asks before it refuses.
 func TestALaggingNodeDoesNotRefuseASupportedChange(t *testing.T) {
 	first, _, third := mixed(t)
-	first.propose(&fsm.RaiseLevel{Level: fsm.Level, Members: []string{"id-0"}})
+	first.propose(&fsm.RaiseLevel{Level: nextLevel, Members: []string{"id-0"}})
 	if third.state.Current().Level() != 1 {
 		t.Fatal("the third node has heard of it")
 	}
@@ -112,16 +114,18 @@ func TestALaggingNodeDoesNotRefuseASupportedChange(t *testing.T) {
 }
 
 // A new cluster answers before its level is recorded, and so does the last upgraded node.
+// The floor needs only a majority, so a member that does not answer is no reason to refuse.
 func TestAChangeWaitsForALevelThatAllMembersSupport(t *testing.T) {
 	w := newWorld(t)
 	n := w.node()
+	w.node().Dead = true
 	n.bootstrapAtFirstLevel(w.Secret(password))
 	raised := make(chan error, 1)
 	time.AfterFunc(200*time.Millisecond, func() {
 		_, _, err := n.Propose(t.Context(), &fsm.RaiseLevel{Level: fsm.Level, Members: []string{"id-0"}})
 		raised <- err
 	})
-	if err := errors.Join(n.CheckLevel(t.Context(), later), <-raised); err != nil {
+	if err := errors.Join(n.CheckLevel(t.Context(), &fsm.DeleteServiceToken{}), <-raised); err != nil {
 		t.Error(err)
 	}
 }

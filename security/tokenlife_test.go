@@ -127,7 +127,7 @@ func TestTokensOfBuiltInAccountsNeedOnlyTheirPrivilege(t *testing.T) {
 
 func TestATokenNeedsAnAccount(t *testing.T) {
 	here, there, _ := threeNodes(t)
-	there.Log.ExpectTrips(0, 0)
+	expectPermitted(t, there.world.CatchUp(there.State))
 	_, err := there.CreateServiceToken(t.Context(), elastic, "apps", "worker", "token1", TokenOptions{})
 	expectError(t, err, &UnknownAccountError{worker})
 	there.Log.ExpectTrips(1, 0)

@@ -137,6 +137,7 @@ func TestADeleteIsProposedEvenIfTheNodeHasNoSuchToken(t *testing.T) {
 	w := newWorld(t)
 	here, there := w.node(), w.node()
 	here.bootstrap()
+	expectPermitted(t, w.CatchUp(there.State))
 	here.create("token1")
 	there.expectDeleted("fleet-server", "token1", true)
 	there.expectDeleted("fleet-server", "token2", false)

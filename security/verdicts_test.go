@@ -2,13 +2,11 @@ package security
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
-	"jeton/fsm"
 	"jeton/internal/person"
 	"jeton/internal/resource"
 	"jeton/internal/rolemapping"
@@ -88,20 +86,6 @@ func TestARefusalNamesTheClaimsButNoMapping(t *testing.T) {
 	_, err := n.SignIn(n.request(), staffWith("dept", `"sales"`))
 	if err == nil || !strings.HasSuffix(err.Error(), "because the claim [department] is missing. The provider sent the claims dept") ||
 		strings.Contains(err.Error(), "secret-project") || strings.Contains(err.Error(), "hidden") {
-		t.Error(err)
-	}
-}
-
-func TestANestedFieldWaitsUntilEveryNodeCanReadIt(t *testing.T) {
-	w := newWorld(t)
-	n := w.node()
-	w.Level = fsm.PeopleLevel
-	w.node()
-	n.bootstrapAtFirstLevel(w.Secret(password))
-	n.propose(&fsm.RaiseLevel{Level: fsm.PeopleLevel, Members: []string{n.Member.ID}})
-	n.mapping("plain", "viewer", `{"field": {"groups": "ops"}}`)
-	m := &rolemapping.Mapping{Enabled: true, Roles: []string{"viewer"}, Rules: []byte(`{"field": {"metadata.oidc(realm_access).roles": "ops"}}`)}
-	if _, _, err := n.Put(t.Context(), elastic, resource.RoleMappings, resource.Name{"nested"}, m); !errors.Is(err, ErrUpgradeFirst) {
 		t.Error(err)
 	}
 }
