@@ -64,7 +64,7 @@ func TestProblemsReachOtherNodesWhateverTheirWords(t *testing.T) {
 	leader, sick := w.node(), w.node()
 	stalled, later := problem.DiskStalled.At("node-1", "reworded", ""), problem.Problem{Code: "of_a_later_release", Node: "node-1", Cause: "a; b. c"}
 	sick.report = func() NodeReport {
-		return NodeReport{Problems: []problem.Problem{later}, Warnings: []string{later.Cause}}
+		return NodeReport{Problems: []problem.Problem{later}}
 	}
 	leader.Peers.LeaderReport = &peer.Overview{Members: map[string]peer.MemberHealth{"id-1": {Problem: stalled}}}
 	if got := leader.nodes(t.Context()).Problems; !slices.Equal(got, []problem.Problem{stalled, later}) {

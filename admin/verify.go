@@ -61,7 +61,9 @@ func (s *Service) VerifyNodes(ctx context.Context, who security.Identity) (Verif
 	for _, verdict := range verdicts {
 		n := VerifiedNode{Node: verdict.Node, FileReport: files[verdict.ID], StateCompared: verdict.Absence == "", Differences: verdict.Differences, Absence: verdict.Absence}
 		if !n.FilesChecked {
-			n.Damage = cmp.Or(n.Damage, overview.Members[n.ID].Damage)
+			if health := overview.Members[n.ID]; health.Damaged() {
+				n.Damage = cmp.Or(n.Damage, health.Problem.String())
+			}
 			n.Absence = cmp.Or(n.Absence, n.Failure, "it has not checked its files in time, or has stopped")
 		}
 		v.Verified = v.Verified && n.Absence == "" && n.Damage == "" && n.Differences == nil

@@ -153,7 +153,7 @@ func (v *visit) renew(ctx context.Context, service string, r *http.Request) (len
 	case err != nil:
 		return lending.Response{}, err
 	case request.Session == "" && v.keeper != nil:
-		return v.openWithRow(ctx, service, *request.Floor)
+		return v.openWithRow(ctx, service, request.Floor)
 	case request.Session == "":
 		return v.open(state, service)
 	case v.keeper == nil:
@@ -235,7 +235,7 @@ func (v *visit) recheck(ctx context.Context, service string, r *http.Request) (r
 	for _, open := range request.Requests {
 		credentials = append(credentials, parseSimCredential(open.Basis))
 	}
-	state, err := v.decide(ctx, service, *request.Floor, credentials...)
+	state, err := v.decide(ctx, service, request.Floor, credentials...)
 	undecided := err != nil && !errors.Is(err, freshness.ErrMiss)
 	if undecided && (state == nil || !slices.ContainsFunc(credentials, func(c simCredential) bool { return c.Holds(state) })) {
 		return result, err

@@ -92,7 +92,7 @@ func (s *stepDown) allowed(term uint64) bool {
 }
 
 // canElect reports whether the candidate reaches enough of the successors for a majority without this node.
-// Otherwise, only this node could win the election. A candidate of an earlier release does not say.
+// Otherwise, only this node could win the election.
 func (s *stepDown) canElect(candidate string, successors statuses) bool {
 	c, peers := s.c, len(s.c.otherVoters())
 	if !slowness.Majority(len(successors), peers) {

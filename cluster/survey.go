@@ -238,7 +238,7 @@ func (s *survey) overview(state *autopilot.State) peer.Overview {
 			voters++
 		}
 		health := peer.MemberHealth{Healthy: server.Health.Healthy, Silence: -1, Uncallable: s.isUncallable(id)}
-		if health.Damage, health.Problem = s.c.admission.damageOf(id); health.Damage == "" && !health.Healthy {
+		if health.Damage, health.Problem = s.c.admission.damageOf(id); !health.Damaged() && !health.Healthy {
 			health.Problem = s.whyUnhealthy(id)
 		}
 		if unanswered, known := s.unanswered(id); known {

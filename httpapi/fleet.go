@@ -26,8 +26,8 @@ func (s *server) forgetInstance(ctx context.Context, r *request) (answer, error)
 }
 
 func (s *server) reportProxy(ctx context.Context, r *request) (answer, error) {
-	report, err := decodeGuardMessage[fleet.ProxyReport](r)
-	if err != nil {
+	var report fleet.ProxyReport
+	if err := decodeGuardMessage(r, &report); err != nil {
 		return answer{}, err
 	}
 	return ok(acknowledged{true}), s.security.ReportProxy(ctx, r.who, guardedService(r), report)

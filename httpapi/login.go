@@ -27,8 +27,8 @@ func (s *server) asksForLoginPage(hr *http.Request) bool {
 }
 
 func (s *server) loginInfo(context.Context, *request) (answer, error) {
-	uuid, available, err := s.admin.LoginInfo()
-	info := object{{"cluster_uuid", uuid}, {"available", available}}
+	uuid, err := s.admin.LoginInfo()
+	info := object{{"cluster_uuid", uuid}, {"available", true}} // only commands of 0.9.0 read available
 	if previous := s.admin.PreviousUUIDs(); len(previous) > 0 {
 		info = append(info, object{{"former_cluster_uuids", previous}}...)
 	}

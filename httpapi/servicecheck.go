@@ -95,11 +95,15 @@ func forwardedRequest(hr *http.Request) service.Request {
 func (s *server) checkService(ctx context.Context, r *request, claims gatewayClaims, response http.Header) (security.Passage, error) {
 	h, want := claims.Header, claims.want
 	guard := h.Get(guardHeader)
+	floor, err := guardFloor(h)
+	if err != nil {
+		return security.Passage{}, err
+	}
 	passage, err := s.security.CheckService(ctx, security.ServiceRequest{
 		Service: want.service, Request: want.request,
 		Authorizations: h["Authorization"], Keys: h[keyHeader], Header: h,
 		TokenHeader: want.tokenHeader, AnyTokenHeader: want.anyTokenHeader,
-		Address: claims.address(), Guard: guard, GuardFloor: guardFloor(h), GuardTicket: h.Get(ticketHeader),
+		Address: claims.address(), Guard: guard, GuardFloor: floor, GuardTicket: h.Get(ticketHeader),
 	})
 	r.who, r.read = passage.Caller, r.report.Read()
 	if passage.Decision != nil {

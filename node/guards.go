@@ -17,7 +17,7 @@ import (
 const lentFile = "lent"
 
 // returnedFile is an empty file that exists while no guard holds a lease. A missing lentFile does not prove that,
-// because a disk can lose a file. Earlier releases know only lentFile.
+// because a disk can lose a file.
 const returnedFile = "returned"
 
 // recordLeases records whether guards may hold leases, at a moment when none can get one.

@@ -19,7 +19,7 @@ func (n *Node) integrityReading() integrityReading {
 
 func (r reading) damagedMembers() (n float64) {
 	for _, m := range r.overview.Members {
-		n += oneIf(m.Damage != "")
+		n += oneIf(m.Damaged())
 	}
 	return n
 }

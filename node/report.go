@@ -13,8 +13,7 @@ func (n *Node) report() admin.NodeReport {
 	damage, secondCluster := n.integrityProblem(), problem.Problem{}
 	warnings := []problem.Problem{n.clock.Hold(n.Name()), n.bootstrapLeftOn(), n.diskSpace().Warning(n.Name()), n.backups.warning(), n.repairWarning(), n.latenessWarning(), n.levelWarning()}
 	warnings = append(warnings, n.reserve.SnapshotWarning(), n.memoryWarning(), n.backupSizeWarning())
-	// A node that bootstraps again is alone. A larger cluster stays green, so that an
-	// unauthenticated client cannot hold up a rolling restart.
+	// Nodes of 0.9.0 expect the sentences sorted as admin.NodeReport.split sorts them.
 	if len(n.adapter.Members()) == 1 {
 		secondCluster = n.expectedElsewhere()
 	} else {

@@ -46,7 +46,7 @@ func (d *directory) audiencesOf(state *fsm.State, requested []string) (bound []s
 	}
 	for normal, audience := range urls {
 		if entries := d.listedAs(state, audience); entries != nil {
-			// Keep both spellings, because resource servers and nodes of earlier releases compare aud exactly.
+			// Keep both spellings, because resource servers compare aud exactly.
 			bound = append(append(bound, audience), entries...)
 			delete(urls, normal)
 		}

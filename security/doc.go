@@ -58,5 +58,5 @@
 //   - Requests to all nodes: ask.go, caches.go, files.go.
 //   - Recording uses and purging expired records: upkeep.go.
 //   - What a form may offer: forms.go.
-//   - Compatibility with earlier releases: firstrelease.go, deprecated.go.
+//   - What the first release stored: firstrelease.go.
 package security

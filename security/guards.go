@@ -149,11 +149,7 @@ func (s *Service) openSession(ctx context.Context, who Identity, name string, r 
 		return lending.Response{}, err
 	}
 	s.audit.access(ctx, who, actionGuard, nil)
-	response := lending.Response{Session: session, Terms: described}
-	if r.Floor != nil {
-		response.Revocation = state.LastRevocation()
-	}
-	return response, nil
+	return lending.Response{Session: session, Terms: described, Revocation: state.LastRevocation()}, nil
 }
 
 // describe leaves out whom the rules name. A guard learns that only about the callers that it has seen.
@@ -220,7 +216,7 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 		}
 	}
 	var judgedIn *fsm.State // nil unless passes is complete
-	deciding := s.withOutage(ctx, name, floorOf(r.Floor))
+	deciding := s.withOutage(ctx, name, r.Floor)
 	err := s.replica.Decide(deciding, func(state *fsm.State) (bool, error) {
 		judgedIn = nil
 		for i, open := range r.Requests {
@@ -236,15 +232,13 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 		judgedIn = state
 		return !slices.Contains(passes, false), nil
 	})
-	// If only the read-index round failed, the admitted requests still count. Older guards state no floor, and
-	// would read an undecided request as refused.
+	// If only the read-index round failed, the admitted requests still count.
 	undecided := err != nil && !errors.Is(err, errMiss)
-	if undecided && (judgedIn == nil || r.Floor == nil || !slices.Contains(passes, true)) {
+	if undecided && (judgedIn == nil || !slices.Contains(passes, true)) {
 		return lending.Rechecked{}, err
 	}
-	// The outage time may have vouched for that state, which is not enough for a person. It never does so for a
-	// guard without a floor.
-	lenient := r.Floor != nil && replica.HasOutage(deciding)
+	// The outage time may have vouched for that state, which is not enough for a person.
+	lenient := replica.HasOutage(deciding)
 	confirmed := sync.OnceValue(func() *fsm.State { return s.confirmedState(ctx) })
 	unconfirmed := func(i int) bool {
 		if !lenient || !callers[i].isOfPerson(judgedIn) {

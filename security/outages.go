@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"math"
 	"slices"
 	"time"
 
@@ -68,9 +67,6 @@ func (s *Service) checkMember(ctx context.Context) error {
 	return err
 }
 
-// strictGuard is the floor of a guard that states none, because its release has no outages.
-const strictGuard = math.MaxUint64
-
 // withOutage lets the request of the context be admitted without a lease, for as long as the service has
 // chosen. floor is the index of the last revocation that the guard who asks has learned of.
 func (s *Service) withOutage(ctx context.Context, service string, floor uint64) context.Context {
@@ -80,14 +76,6 @@ func (s *Service) withOutage(ctx context.Context, service string, floor uint64) 
 	return replica.WithOutage(ctx, func(permit freshness.Permit, state *fsm.State) bool {
 		return state.Index() >= floor && s.outages.Left(permit, state, service) > 0
 	})
-}
-
-// floorOf returns the floor that a guard has stated, if any.
-func floorOf(stated *uint64) uint64 {
-	if stated == nil {
-		return strictGuard
-	}
-	return *stated
 }
 
 // refusalInOutage returns what a failed authentication means at a node without a lease. A credential that it
@@ -116,9 +104,9 @@ func (s *Service) mayCarry(state *fsm.State, name string, admitted *admission) b
 
 // stateForSession returns the state from which a guard gets its terms. Unless it is fresh, the node can
 // open no session, but still answers the guard's checks.
-func (s *Service) stateForSession(ctx context.Context, name string, floor *uint64) (state *fsm.State, fresh bool, err error) {
+func (s *Service) stateForSession(ctx context.Context, name string, floor uint64) (state *fsm.State, fresh bool, err error) {
 	current := s.state.Current()
-	if _, chosen := current.Outages().Service(name); floor == nil || !chosen && clustersettings.AuthOf(current).Consistency != clustersettings.Available {
+	if _, chosen := current.Outages().Service(name); !chosen && clustersettings.AuthOf(current).Consistency != clustersettings.Available {
 		state, err = s.Fresh(ctx)
 		return state, true, err
 	}
@@ -126,7 +114,7 @@ func (s *Service) stateForSession(ctx context.Context, name string, floor *uint6
 	if err == nil {
 		return caughtUp.State, true, nil
 	}
-	if s.replica.AcceptsFor(s.withOutage(ctx, name, *floor), func(stale *fsm.State) (bool, error) {
+	if s.replica.AcceptsFor(s.withOutage(ctx, name, floor), func(stale *fsm.State) (bool, error) {
 		state = stale
 		return s.directory.policies.named(stale, name) != nil, nil
 	}) {

@@ -34,9 +34,9 @@ type ServiceRequest struct {
 	Address string
 	// Guard is set if a guard asks. If it is the session of a guard at this node, the guard may cache a yes.
 	Guard string
-	// GuardFloor is the index of the last revocation that the guard has learned of. A node whose state is older,
-	// or to which a guard states none, answers only with a lease.
-	GuardFloor *uint64
+	// GuardFloor is the index of the last revocation that the guard has learned of. A node whose state is older
+	// answers only with a lease.
+	GuardFloor uint64
 	// GuardTicket proves that one of the service's guards asks, and that it wants the Decision.
 	GuardTicket string
 }
@@ -77,11 +77,7 @@ func (v *serviceVerdict) observed() bool { return v.policy.observes() }
 // the service's rules all come from one state. Errors: those of AuthenticateFor and AuthorizeGateway,
 // and *TokenHeaderError.
 func (s *Service) CheckService(ctx context.Context, sent ServiceRequest) (Passage, error) {
-	var floor uint64
-	if sent.Guard != "" {
-		floor = floorOf(sent.GuardFloor)
-	}
-	return s.checkService(s.withOutage(ctx, sent.Service, floor), sent)
+	return s.checkService(s.withOutage(ctx, sent.Service, sent.GuardFloor), sent)
 }
 
 func (s *Service) checkService(ctx context.Context, sent ServiceRequest) (Passage, error) {

@@ -34,7 +34,7 @@ func (f TokenFilter) selects(state *fsm.State, t *fsm.ServiceToken, now time.Tim
 type TokenList struct {
 	Count           int
 	Tokens          iter.Seq[TokenInfo] // sorted by account and name; read from the state on the way
-	UsesMissingFrom []string            // as in ImportedTokens; nil without Imported
+	UsesMissingFrom []string            // the nodes that did not report their uses of the last minute; nil without Imported
 	Incomplete      []string            // as in CreatorsTokens; nil without CreatedBy
 }
 

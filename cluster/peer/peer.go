@@ -79,13 +79,16 @@ type MemberHealth struct {
 	Silence int64 `json:"silence"`
 	// Uncallable: the leader hears from it and cannot connect to it.
 	Uncallable bool `json:"uncallable,omitempty"`
-	// Damage says why a member that has asked for its repair is damaged, and why it has not been repaired.
+	// Damage repeats the Problem of a Damaged member. Only nodes of 0.9.0 read it.
 	Damage string `json:"damage,omitempty"`
 	// Behind is set if the member lacks an entry that was committed BehindAfter ago.
 	Behind bool `json:"behind,omitempty"`
 	// Problem says why the member is damaged or not Healthy, if the leader knows.
 	Problem problem.Problem `json:"problem,omitzero"`
 }
+
+// Damaged reports whether the member has asked for its repair, and has not been repaired.
+func (h MemberHealth) Damaged() bool { return h.Problem.Is(problem.Unrepaired, problem.Rollback) }
 
 // BehindAfter is how long a member may lack a committed entry before it counts as catching up. The number of
 // entries that it lacks says little, because a few large entries take minutes on a slow link.

@@ -327,17 +327,9 @@ func askOnce(ctx context.Context, rpc string, body []byte, dial func(context.Con
 	if res.StatusCode != http.StatusOK {
 		var e wireError
 		if err := json.Unmarshal(data, &e); err != nil {
-			return nil, statusError(res.StatusCode)
+			return nil, fmt.Errorf("status %d %s", res.StatusCode, http.StatusText(res.StatusCode))
 		}
 		return nil, e.toError()
 	}
 	return data, nil
-}
-
-// statusError is a response without a member's error. An earlier release answers a request that it does not know
-// with 404.
-type statusError int
-
-func (e statusError) Error() string {
-	return fmt.Sprintf("status %d %s", int(e), http.StatusText(int(e)))
 }

@@ -79,8 +79,8 @@ func (c Change) ChangesTokens() bool {
 	return c.Issuer != nil || c.Audiences != nil || c.MaxLifetime != nil
 }
 
-// WithoutTokenResets leaves out the resets of fsm.TokenSettings. They would be refused below their
-// feature level, where resetting "*" must still work.
+// WithoutTokenResets leaves out the resets of fsm.TokenSettings. They need a further privilege,
+// without which resetting "*" must still work.
 func (c Change) WithoutTokenResets() Change {
 	if c.Issuer != nil && *c.Issuer == "" {
 		c.Issuer = nil

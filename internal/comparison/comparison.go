@@ -94,7 +94,7 @@ func (c *Comparer) capture(state fsm.Compared) {
 func (c *Comparer) Installing(index uint64) { c.history.restart(index) }
 
 // Run takes part in every comparison until ctx ends. It begins one at once, and regularly while this node leads.
-// The cluster must have reached fsm.IntegrityLevel.
+// The cluster must have reached fsm.OldestLevel.
 func (c *Comparer) Run(ctx context.Context) {
 	// The first entry also replaces the comparisons that a start has replayed from the log.
 	for sleep(ctx, retryPause) && c.propose(ctx) != nil {

@@ -10,8 +10,7 @@ type Request struct {
 	Session string `json:"session"` // "" opens one
 	Name    string `json:"name"`    // of the guard, when it opens a session or sends About
 	NoClock bool   `json:"no_clock"`
-	// Level is the newest feature level whose keys of a service the guard knows. The first guards, which
-	// know level 4, state none.
+	// Level is the newest feature level whose keys of a service the guard knows.
 	Level int `json:"level"`
 	// Confirmed is the Sequence of the latest response whose loans the guard has dropped.
 	Confirmed uint64 `json:"confirmed"`
@@ -19,7 +18,7 @@ type Request struct {
 	Released []uint64 `json:"released"`
 	// Uses count admitted requests. Each has a loan, the position of a rule in the terms, and a count.
 	Uses [][3]uint64 `json:"uses"`
-	// Addresses has an entry for each of Uses, in the same order. It may end early, and earlier releases send none.
+	// Addresses has an entry for each of Uses, in the same order. It may end early.
 	Addresses []Addresses `json:"addresses,omitempty"`
 	// Report numbers the requests of a session. Repeated has the Uses of the previous request, if the guard has
 	// canceled that one. They count only if it has not arrived.
@@ -27,8 +26,8 @@ type Request struct {
 	Repeated [][3]uint64 `json:"repeated"`
 	// End says that the guard has given up its lease and all of its loans.
 	End bool `json:"end"`
-	// Floor is the highest Revocation that the guard has seen. It is nil for a guard without outages.
-	Floor *uint64 `json:"floor"`
+	// Floor is the highest Revocation that the guard has seen.
+	Floor uint64 `json:"floor"`
 	// Forget has sessions, at any node, whose callers the guard no longer admits in an outage.
 	Forget []string `json:"forget"`
 	// Polled is the latest Poll, once the guard has reported all uses that it had then.
@@ -39,7 +38,7 @@ type Request struct {
 	UnreportedAge int64 `json:"unreported_age"`
 	// WantsTicket is set by a guard that logs its decisions.
 	WantsTicket bool `json:"wants_ticket"`
-	// Instance is a secret that the guard has chosen for the life of its process. Earlier releases have none.
+	// Instance is a secret that the guard has chosen for the life of its process.
 	Instance string `json:"instance"`
 	// About comes with a new session, when it has changed, and every few minutes.
 	About *About `json:"about"`
@@ -194,7 +193,7 @@ type Yes struct {
 type Recheck struct {
 	Session  string        `json:"session"` // if the guard has one
 	Requests []OpenRequest `json:"requests"`
-	Floor    *uint64       `json:"floor"` // as in a Request
+	Floor    uint64        `json:"floor"` // as in a Request
 }
 
 // OpenRequest is a request in progress.

@@ -14,7 +14,7 @@ paths:
         - {name: X-Forwarded-Method, in: header, description: "With `service`, the caller's method.", schema: {type: string}}
         - {name: X-Forwarded-Uri, in: header, description: "With `service`, the caller's path and query, as it sent them.", schema: {type: string}}
         - &key {name: X-Api-Key, in: header, description: "For a service, the credential of a request without `Authorization`.", schema: {type: string}}
-        - &guard {name: X-Jeton-Guard, in: header, description: "For a service, asks for `X-Jeton-Yes`. A guard sends its session, or `none` while it has none.", schema: {type: string}}
+        - &guard {name: X-Jeton-Guard, in: header, description: "For a service, asks for `X-Jeton-Yes`. A guard sends its session, or `none` while it has none. It needs `X-Jeton-Guard-Floor` with the `floor` of its lease.", schema: {type: string}}
         - {name: account, in: query, explode: false, description: "Patterns of accounts, such as `apps/*`.", schema: {$ref: Strings}}
         - {name: role, in: query, explode: false, description: Names of roles., schema: {$ref: Strings}}
         - {name: privilege, in: query, explode: false, description: "Application privileges, such as `inventory:read`.", schema: {$ref: Strings}}

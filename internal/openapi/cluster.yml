@@ -213,7 +213,7 @@ components:
         lag: {type: [integer, "null"], format: int64, description: The entries by which it is behind the leader.}
         last_contact_in_millis: {type: [integer, "null"], format: int64}
         certificate_expires: {type: [string, "null"], format: date-time}
-        audit_enabled: {type: boolean, description: It is absent if the node does not answer or runs an older release.}
+        audit_enabled: {type: boolean, description: It is absent if the node does not answer.}
         provider: {$ref: ProviderStatus}
     TimeConfirmation:
       type: object

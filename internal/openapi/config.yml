@@ -154,7 +154,7 @@ components:
       required: [name, status]
       properties:
         name: {type: string}
-        status: {type: string, enum: [searched, partial, "off", older_release, unreachable]}
+        status: {type: string, enum: [searched, partial, "off", unreachable]}
         problem: {type: string, description: Why events of this node are missing.}
         complete_since: {$ref: UnixMillis, description: From when the node has all matching events of the types that it records.}
     AuditEvent:

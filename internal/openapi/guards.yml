@@ -46,7 +46,7 @@ paths:
                   from: {$ref: Strings, description: Up to four IP addresses. Any other string counts as an unknown address.}
                   overflow: {type: boolean, description: There were further addresses.}
             end: {type: boolean, description: The guard has given up its lease and all of its loans.}
-            floor: &floor {type: integer, format: int64, description: "The latest `revocation` that the guard has learned of. Without it, a node answers only with a lease."}
+            floor: &floor {type: integer, format: int64, description: "The latest `revocation` that the guard has learned of. Only a request with `end` may lack it."}
             forget: {$ref: Strings, description: Sessions whose callers the guard no longer admits in an outage.}
             tls:
               type: object
@@ -120,7 +120,7 @@ paths:
     post:
       operationId: rotateServiceRoot
       summary: Replace the root certificate of one service
-      description: The roots of other services stay the same. It needs feature level 17.
+      description: The roots of other services stay the same.
       x-privileges: [manage, manage_security]
       responses:
         "200": {description: Every login now has the new root., schema: {$ref: Acknowledged}}

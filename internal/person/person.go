@@ -55,7 +55,7 @@ type Claims struct {
 	Extra       map[string]json.RawMessage `json:"extra,omitempty"`
 }
 
-// Basic returns the claims as a cluster below fsm.ClaimsLevel can store them. What they leave out is
+// Basic returns the claims without those that only refine them. What they leave out is
 // unknown to rules, so they never give more roles.
 func (c *Claims) Basic() Claims {
 	basic := Claims{

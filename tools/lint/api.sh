@@ -1,6 +1,6 @@
 #!/bin/sh
-# Fails if a name that the commit $1 exported outside of internal/ was removed or changed, in
-# either of the modules that other programs import.
+# Fails if a Go name that the manual of the commit $1 shows was removed or changed: all of jeton/client
+# and node/settings, and Start, Options and Node of node.
 set -eu
 since=$1 go=${GO:-go}
 apidiff=$("$go" -C tools/lint tool -n apidiff)
@@ -24,9 +24,8 @@ for directory in . client; do
 	sed "s|^|$module |" "$work/changes" >>"$work/report"
 done
 
-# The highest feature level is a constant that is meant to grow.
-if grep -v -e '^jeton - \./fsm\.Level: value changed' -e '^jeton - \./node\.FeatureLevel: value changed' "$work/report"; then
-	echo "These changes break programs that were written for $since. Keep the old names, and add new ones beside them."
+if grep -E '^jeton/client |^jeton - .*(node/settings|\./node\.(\(\*)?(Start|Options|Node)\b)' "$work/report"; then
+	echo "These changes break programs that were written for $since. Keep the old names; see Two promises in CONTRIBUTING.md."
 	exit 1
 fi
-echo "every name that $since exported in jeton and jeton/client is unchanged"
+echo "every Go name that the manual of $since shows is unchanged"

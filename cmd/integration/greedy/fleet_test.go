@@ -39,7 +39,7 @@ func forgetGuards(p *player) {
 	p.on("PUT " + servicePath).must(request{body: `{"outage":"24h"}`})
 	guard := p.on("POST " + servicePath + "/_lease").as(p.token)
 	for range 50 {
-		guard.must(request{body: encode(lending.Request{Name: padded(1000), Level: fsm.Level, Floor: new(uint64)})})
+		guard.must(request{body: encode(lending.Request{Name: padded(1000), Level: fsm.Level})})
 	}
 	time.Sleep(time.Minute)
 	var list fleet.List

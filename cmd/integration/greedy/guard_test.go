@@ -127,7 +127,7 @@ func reportAndOpenSessions(p *player) {
 	p.at(p.t, "PUT "+servicePath, p.member).must(request{body: `{"outage":"24h"}`})
 	for range 1999 {
 		var opened lending.Response
-		story.Decode(p.t, p.must(request{body: encode(lending.Request{Name: padded(1000), Level: fsm.Level, Floor: new(uint64)})}).Body, &opened)
+		story.Decode(p.t, p.must(request{body: encode(lending.Request{Name: padded(1000), Level: fsm.Level})}).Body, &opened)
 		if opened.Terms == nil || opened.Terms.Outage == 0 {
 			p.t.Fatal("the guard gets no outage time")
 		}

@@ -43,8 +43,8 @@ type Response struct {
 	More       bool              `json:"more,omitempty"`
 	Unsearched time.Time         `json:"unsearched,omitzero"`
 	Error      string            `json:"error,omitempty"`
-	Gaps       []audit.Gap       `json:"gaps,omitempty"` // an older release sends none
-	// Summaries is false for a release that records nothing about the requests that guards admit.
+	Gaps       []audit.Gap       `json:"gaps,omitempty"`
+	// Summaries is always true. Only nodes of 0.9.0 read it.
 	Summaries bool `json:"summaries,omitempty"`
 }
 
