@@ -69,6 +69,7 @@ type member struct {
 	self     peer.Node
 	dir      string
 	level    int // of the next start
+	floor    int // likewise
 	cert     *tls.Certificate
 	machine  *machine // of the latest start
 	registry *registry
@@ -210,6 +211,13 @@ func (m *member) requestJoin(token peer.JoinToken) {
 
 // listenAndOpen starts the node at its address.
 func (m *member) listenAndOpen(bootstrap bool) {
+	m.team.t.Helper()
+	if err := m.tryOpen(bootstrap); err != nil {
+		m.team.t.Fatal(err)
+	}
+}
+
+func (m *member) tryOpen(bootstrap bool) error {
 	t := m.team.t
 	t.Helper()
 	// First, because the network cannot cut connections to an unknown address.
@@ -218,6 +226,7 @@ func (m *member) listenAndOpen(bootstrap bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	previous := m.machine
 	m.machine = newMachine()
 	m.registry = &registry{machine: m.machine, ca: m.team.ca}
 	cert := m.cert
@@ -236,6 +245,8 @@ func (m *member) listenAndOpen(bootstrap bool) {
 		Roots:       m.team.roots,
 		Bootstrap:   bootstrap,
 		Level:       m.level,
+		Floor:       m.floor,
+		StoredLevel: previous.level,
 		Machine:     m.machine,
 		Registry:    m.registry,
 		Topics:      map[string]Handler{"name": func(context.Context, []byte) ([]byte, error) { return []byte(m.self.Name), nil }, "slow": answerSlowly},
@@ -249,9 +260,11 @@ func (m *member) listenAndOpen(bootstrap bool) {
 		SpareDescriptors: m.spareDescriptors,
 	})
 	if err != nil {
-		t.Fatal(err)
+		_ = listener.Close() // unless Open has closed it
+		return err
 	}
 	m.registry.cluster.Store(m.Cluster)
+	return nil
 }
 
 func (m *member) pause(point string) {

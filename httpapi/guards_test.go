@@ -47,10 +47,11 @@ func TestOnlyTheAccountWithItsNameMayGuardAService(t *testing.T) {
 
 	for _, route := range []string{service + "/_lease", service + "/_recheck"} {
 		for _, admitted := range []string{own, ambiguous} {
-			w.expect(w.send(http.MethodPost, route, admitted, "{}"), http.StatusOK, "")
+			w.expect(w.send(http.MethodPost, route, admitted, `{"floor":0}`), http.StatusOK, "")
+			w.expect(w.send(http.MethodPost, route, admitted, "{}"), http.StatusBadRequest, "the guard states no floor")
 		}
 		for _, refused := range []string{asElastic, known("Bearer $kibana"), "Bearer " + bound.Value} {
-			w.expect(w.send(http.MethodPost, route, refused, "{}"), http.StatusForbidden,
+			w.expect(w.send(http.MethodPost, route, refused, `{"floor":0}`), http.StatusForbidden,
 				"because a guard must log in as the service account [apps/worker], with a token that is not bound to a service")
 		}
 		w.expect(w.send(http.MethodPost, route, "", "{}"), http.StatusUnauthorized, "")

@@ -85,7 +85,7 @@ func (n *lateNode) classOf(method, uri string, headers ...string) overload.Class
 func TestOnlyASessionOrAValidCredentialMakesARequestUrgent(t *testing.T) {
 	withLateNode(t, func(n *lateNode) {
 		var opened lending.Response
-		must(json.NewDecoder(n.send(n.t.Context(), http.MethodPost, workerLease, "{}", asWorker).Body).Decode(&opened))
+		must(json.NewDecoder(n.send(n.t.Context(), http.MethodPost, workerLease, `{"floor":0}`, asWorker).Body).Decode(&opened))
 		n.fallBehind()
 		if got := n.classOf(http.MethodPost, workerLease, sessionHeader+": "+opened.Session); got != overload.Urgent {
 			t.Errorf("a renewal that states its session is in the class %v", got)
@@ -121,8 +121,8 @@ func TestALateNodeSaysSoAndStaysReady(t *testing.T) {
 			for _, response := range []*http.Response{
 				n.send(n.t.Context(), http.MethodHead, "/readyz", ""),
 				n.send(n.t.Context(), http.MethodGet, gatewayPath+"?account=apps/worker", "", asWorker),
-				n.send(n.t.Context(), http.MethodPost, workerService+"/_recheck", "{}", asWorker),
-				n.send(n.t.Context(), http.MethodPost, workerLease, `{"session":"earlier"}`, asWorker),
+				n.send(n.t.Context(), http.MethodPost, workerService+"/_recheck", `{"floor":0}`, asWorker),
+				n.send(n.t.Context(), http.MethodPost, workerLease, `{"session":"earlier","floor":0}`, asWorker),
 			} {
 				if late := response.Header.Get(lateHeader); response.StatusCode != http.StatusOK || (late != "") != want {
 					t.Errorf("%s with %s: %q", response.Status, lateHeader, late)
@@ -143,7 +143,7 @@ func TestAFloodOfChecksAndNewSessionsShedsNoOtherTeamAndNoRenewal(t *testing.T) 
 		get(n.h, check, asKibana)
 		for range 200 * runtime.GOMAXPROCS(0) {
 			go get(n.h, check, asWorker)
-			go n.send(n.t.Context(), http.MethodPost, workerLease, "{}", asWorker)
+			go n.send(n.t.Context(), http.MethodPost, workerLease, `{"floor":0}`, asWorker)
 		}
 		synctest.Wait()
 		if response := get(n.h, check, asKibana); response.StatusCode != http.StatusOK {

@@ -70,7 +70,7 @@ func measured() *metrics {
 			members:       []peer.Member{{Voter: true}, {Voter: true, Leader: true}, {}},
 			replicas:      115,
 			leaderReports: true,
-			overview:      peer.Overview{FailureTolerance: 116, Members: map[string]peer.MemberHealth{"a": {Silence: -1, Damage: "its log is empty"}, "b": {}}},
+			overview:      peer.Overview{FailureTolerance: 116, Members: map[string]peer.MemberHealth{"a": {Silence: -1, Problem: problem.Unrepaired.At("a", "its log is empty", "")}, "b": {}}},
 		}
 	}), newCertCollector(func() certReading {
 		return certReading{

@@ -53,16 +53,23 @@ func waitLevel(c *nodetest.Cluster, level int) {
 	}
 }
 
-// olderNodes makes the named nodes behave like an older release.
-type olderNodes map[string]int
+// nextLevel is the feature level of a later release.
+const nextLevel = fsm.Level + 1
 
-func (r olderNodes) tune(name string, o *node.Options) { o.Level = r[name] }
+// newerNodes makes the named nodes behave like that release.
+type newerNodes map[string]bool
 
-// later is an entry of the latest level. It must be refused, because it would replace the cluster's
-// identity.
+func (r newerNodes) tune(name string, o *node.Options) {
+	if r[name] {
+		o.Level = nextLevel
+	}
+}
+
+// later is an entry of that release.
 func later(t *testing.T) []byte {
 	t.Helper()
-	entry, err := fsm.Encode(fsm.Proposal{ID: "later", Command: &fsm.RecoverCluster{}})
+	record := fsm.Record{Kind: "later", Name: "later", Fields: fsm.Fields{Level: nextLevel, JSON: []byte(`{}`)}}
+	entry, err := fsm.Encode(fsm.Proposal{ID: "later", Command: &fsm.PutRecord{Record: record}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,18 +80,18 @@ func TestAClusterUsesANewFeatureOnceEveryMemberSupportsIt(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
-		older := olderNodes{"node0": 1, "node1": 1, "node2": 1, "late": 1}
-		c := nodetest.StartWith(t, 3, nodetest.Options{Tune: older.tune})
+		newer := newerNodes{"node3": true}
+		c := nodetest.StartWith(t, 3, nodetest.Options{Tune: newer.tune})
 		before := story.Create(t, c.Nodes[0], "before")
 		for _, n := range c.Nodes[:2] {
-			delete(older, n.Name)
+			newer[n.Name] = true
 			n.Stop()
 			n.RestartAtSameAddress()
 		}
 		c.WaitReady()
 		cluster, nodes := levels(t, c.Nodes[0])
-		if cluster != 1 || nodes["node0"] != fsm.Level || nodes["node1"] != fsm.Level || nodes["node2"] != 1 {
-			t.Errorf("cluster at %d, nodes at %v; want 1, and node2 alone at 1", cluster, nodes)
+		if cluster != fsm.Level || nodes["node0"] != nextLevel || nodes["node1"] != nextLevel || nodes["node2"] != fsm.Level {
+			t.Errorf("cluster at %d, nodes at %v; want %d, and node2 alone at that level", cluster, nodes, fsm.Level)
 		}
 		for _, n := range c.Nodes[:2] { // the leader's own word, by whatever way it is asked
 			if err := n.Commit(t.Context(), later(t)); !errors.Is(err, security.ErrUpgradeFirst) && !strings.Contains(fmt.Sprint(err), "upgrade") {
@@ -94,18 +101,21 @@ func TestAClusterUsesANewFeatureOnceEveryMemberSupportsIt(t *testing.T) {
 
 		c.Add()
 
-		delete(older, "node2")
+		newer["node2"] = true
 		c.Nodes[2].Stop()
 		c.Nodes[2].RestartAtSameAddress()
-		waitLevel(c, fsm.Level)
+		waitLevel(c, nextLevel)
 		c.WaitReady()
+		if err := c.Nodes[0].Commit(t.Context(), later(t)); err != nil {
+			t.Errorf("that command, now that all know it: %v", err)
+		}
 		for _, n := range c.Nodes {
 			story.WantStatus(t, http.StatusOK, n.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(before)), "a token from before, at "+n.Name)
 			story.Create(t, n, "after-"+n.Name)
 		}
 
 		late := c.Prepare("late")
-		if err := late.TryStart(c.JoinToken()); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("feature level %d", fsm.Level)) {
+		if err := late.TryStart(c.JoinToken()); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("feature level %d", nextLevel)) {
 			t.Errorf("a node of an earlier release: %v, want a refusal that names the level", err)
 		}
 	})
@@ -116,12 +126,12 @@ func TestANodeOfAnEarlierReleaseDoesNotFollowAnUpgradedCluster(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
-		older := olderNodes{}
-		c := nodetest.StartWith(t, 3, nodetest.Options{Tune: older.tune})
-		waitLevel(c, fsm.Level)
+		newer := newerNodes{"node0": true, "node1": true, "node2": true}
+		c := nodetest.StartWith(t, 3, nodetest.Options{Tune: newer.tune})
+		waitLevel(c, nextLevel)
 		n := c.Follower()
 		n.Stop()
-		older[n.Name] = 1
+		newer[n.Name] = false
 		err := n.TryStart("")
 		if err == nil { // it stops as soon as it comes to what it does not know
 			<-n.Done()
@@ -131,7 +141,7 @@ func TestANodeOfAnEarlierReleaseDoesNotFollowAnUpgradedCluster(t *testing.T) {
 		if !errors.Is(err, fsm.ErrUnreadable) || !strings.Contains(err.Error(), "run a newer release") {
 			t.Errorf("it ended with %v, want ErrUnreadable and what to do", err)
 		}
-		delete(older, n.Name)
+		newer[n.Name] = true
 		n.Restart()
 		c.WaitReady()
 	})

@@ -12,10 +12,10 @@ POST /_jeton/service/apps/worker/_lease
 Authorization: Bearer $worker
 Content-Type: application/json
 
-{"name":"worker-1"}
+{"name":"worker-1","floor":0}
 --- 200
 
-{"session":"…","terms":{"public":[["healthz"]],"rules":[{"methods":["GET"],"paths":[["jobs","*"]]}],"grace":2000}}
+{"session":"…","terms":{"public":[["healthz"]],"rules":[{"methods":["GET"],"paths":[["jobs","*"]]}],"grace":2000},"revocation":…}
 
 === the list of guards, in which every node that responds has the same
 GET /_jeton/guards
@@ -28,7 +28,7 @@ POST /_jeton/service/apps/worker/_lease
 Authorization: Bearer $worker
 Content-Type: application/json
 
-{"session":"unknown","confirmed":2,"released":[7],"uses":[[8,0,120]]}
+{"session":"unknown","floor":0,"confirmed":2,"released":[7],"uses":[[8,0,120]]}
 --- 200
 
 {"ended":true}
@@ -38,16 +38,25 @@ GET /_jeton/auth?service=apps/worker
 X-Forwarded-Method: GET
 X-Forwarded-Uri: /healthz
 X-Jeton-Guard: no session
+X-Jeton-Guard-Floor: 0
 Authorization: none
 --- 200
 X-Jeton-Yes: {}
+
+=== a guard that states no floor gets no decision
+GET /_jeton/auth?service=apps/worker
+X-Forwarded-Method: GET
+X-Forwarded-Uri: /healthz
+X-Jeton-Guard: no session
+Authorization: none
+--- 503
 
 === of two open requests without a caller, only the public one may continue
 POST /_jeton/service/apps/worker/_recheck
 Authorization: Bearer $worker
 Content-Type: application/json
 
-{"requests":[{"method":"GET","target":"/healthz"},{"method":"GET","target":"/jobs/7"}]}
+{"floor":0,"requests":[{"method":"GET","target":"/healthz"},{"method":"GET","target":"/jobs/7"}]}
 --- 200
 
 {"requests":[{},null]}

@@ -12,20 +12,20 @@ POST /_jeton/service/apps/worker/_lease
 Authorization: Bearer $worker
 Content-Type: application/json
 
-{"name":"worker-1","tls":{"key":"MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAEmN7uq2kAKrHB6sLknds2K9cuyyijU2TmMu6pOUDvEjlsQQum8s7NwUtUXLlF2aqNk3ETDUkApux1N6LHFgMVIA=="}}
+{"name":"worker-1","floor":0,"tls":{"key":"MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAEmN7uq2kAKrHB6sLknds2K9cuyyijU2TmMu6pOUDvEjlsQQum8s7NwUtUXLlF2aqNk3ETDUkApux1N6LHFgMVIA=="}}
 --- 200
 
-{"session":"…","terms":{"url":"https://worker.example:8443","grace":2000},"tls":{"profile":"…","der":"…","lifetime":3600000}}
+{"session":"…","terms":{"url":"https://worker.example:8443","grace":2000},"revocation":…,"tls":{"profile":"…","der":"…","lifetime":3600000}}
 
 === a wrong key does not cost the guard its session
 POST /_jeton/service/apps/worker/_lease
 Authorization: Bearer $worker
 Content-Type: application/json
 
-{"name":"worker-2","tls":{"key":"AAAA"}}
+{"name":"worker-2","floor":0,"tls":{"key":"AAAA"}}
 --- 200
 
-{"session":"…","terms":{"url":"https://worker.example:8443","grace":2000},"tls":{"refusal":"the key must be a P-256 public key in PKIX form"}}
+{"session":"…","terms":{"url":"https://worker.example:8443","grace":2000},"revocation":…,"tls":{"refusal":"the key must be a P-256 public key in PKIX form"}}
 
 === the root
 GET /_jeton/service/apps/worker/_root

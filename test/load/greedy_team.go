@@ -120,6 +120,7 @@ func (t team) check(name, session string) (http.Header, error) {
 	header := http.Header{"X-Forwarded-Method": {http.MethodGet}, "X-Forwarded-Uri": {"/"}}
 	if session != "" {
 		header.Set("X-Jeton-Guard", session)
+		header.Set("X-Jeton-Guard-Floor", "0")
 	}
 	response, _, err := t.exchange(http.MethodGet, "/_jeton/auth?service="+name, nil, header)
 	return response, err

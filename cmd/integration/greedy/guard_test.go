@@ -46,7 +46,8 @@ func (p *player) openSession() (session string) {
 // borrow checks a token as a guard does. The player's route must be GET /_jeton/auth.
 func (p *player) borrow(session, token string) (yes lending.Yes) {
 	a := p.as(token).must(request{query: "service=" + p.named(usual), options: []nodetest.Option{
-		nodetest.Header("X-Jeton-Guard", session), nodetest.Header("X-Forwarded-Method", http.MethodGet), nodetest.Header("X-Forwarded-Uri", "/"),
+		nodetest.Header("X-Jeton-Guard", session), nodetest.Header("X-Jeton-Guard-Floor", "0"),
+		nodetest.Header("X-Forwarded-Method", http.MethodGet), nodetest.Header("X-Forwarded-Uri", "/"),
 	}})
 	story.Decode(p.t, a.Header.Get("X-Jeton-Yes"), &yes)
 	return yes

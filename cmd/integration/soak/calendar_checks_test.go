@@ -129,6 +129,7 @@ func (c *calendar) openStream() {
 func (c *calendar) open(held *credential, r spec.Request) {
 	req := requestFor(held, "/_jeton/check/"+r.Service, r)
 	req.Header.Set("X-Jeton-Guard", "none")
+	req.Header.Set("X-Jeton-Guard-Floor", "0")
 	resp := c.mustSend(req)
 	if opened := answerIn(resp); opened.Passes {
 		yes := decode[lending.Yes](reply{out: resp.Header.Get("X-Jeton-Yes")})
