@@ -2,23 +2,18 @@ package timevalue
 
 import (
 	"errors"
-	"math/big"
 	"regexp"
 	"strings"
 	"time"
 )
 
-const day = 24 * time.Hour
-
-// typedUnits has the units of Elasticsearch, the units of Go, and weeks. Months and years have no fixed length.
-var typedUnits = map[string]time.Duration{
-	"nanos": time.Nanosecond, "ns": time.Nanosecond,
-	"micros": time.Microsecond, "us": time.Microsecond, "µs": time.Microsecond,
-	"ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour, "d": day, "w": 7 * day,
-}
-
-// durationPart matches a number and its unit, such as the 30m of 1h30m.
-var durationPart = regexp.MustCompile(`(\d+(?:\.\d+)?)(\pL+)`)
+var (
+	// durationPart matches a number and its unit, such as the 30m of 1h30m. The units are those of Elasticsearch,
+	// those of Go, and weeks. Months and years have no fixed length.
+	durationPart = regexp.MustCompile(`\d+(?:\.\d+)?(?:nanos|micros|[nuµm]?s|[mhdw])`)
+	capitalM     = regexp.MustCompile(`\dM(\d|$)`)
+	toGoUnits    = strings.NewReplacer("nanos", "ns", "micros", "us")
+)
 
 var (
 	errNoDuration = errors.New("must be a duration such as 30s, 1h30m, 90d or 2w")
@@ -28,27 +23,31 @@ var (
 
 // ReadDuration reads a duration that a user has typed, such as 90d, 2w, 1h30m or 1.5h.
 func ReadDuration(text string) (time.Duration, error) {
-	const maxLength = 100 // bounds the arithmetic that a form can ask of a node
-	if text == "" || len(text) > maxLength || durationPart.ReplaceAllString(text, "") != "" {
+	const maxLength = 100 // bounds the work that a form can ask of a node
+	lower := strings.ToLower(text)
+	switch {
+	case text == "" || len(text) > maxLength || durationPart.ReplaceAllString(lower, "") != "":
 		return 0, errNoDuration
+	case capitalM.MatchString(text):
+		return 0, errCapitalM
 	}
-	sum := new(big.Rat) // exact, and cannot overflow
-	for _, part := range durationPart.FindAllStringSubmatch(text, -1) {
-		number, isNumber := new(big.Rat).SetString(part[1])
-		unit, isUnit := typedUnits[strings.ToLower(part[2])]
-		switch {
-		case !isNumber || !isUnit:
-			return 0, errNoDuration
-		case part[2] == "M":
-			return 0, errCapitalM
-		}
-		sum.Add(sum, number.Mul(number, big.NewRat(int64(unit), 1)))
-	}
-	nanos := new(big.Int).Quo(sum.Num(), sum.Denom())
-	if !nanos.IsInt64() {
+	d, err := time.ParseDuration(durationPart.ReplaceAllStringFunc(lower, inGoUnits))
+	if err != nil { // the syntax is valid, so the sum has overflowed
 		return 0, errTooLong
 	}
-	return time.Duration(nanos.Int64()), nil
+	return d, nil
+}
+
+// inGoUnits converts one durationPart for time.ParseDuration. It writes days and weeks as a sum of hours, because
+// multiplying a number such as 0.7 would round it.
+func inGoUnits(part string) string {
+	if number, ok := strings.CutSuffix(part, "d"); ok {
+		return strings.Repeat(number+"h", 24)
+	}
+	if number, ok := strings.CutSuffix(part, "w"); ok {
+		return strings.Repeat(number+"h", 7*24)
+	}
+	return toGoUnits.Replace(part)
 }
 
 // APIDuration converts a duration that a user has typed to the grammar of Parse, which the API uses. A string that

@@ -17,6 +17,7 @@ var (
 func TestTypedDurationsBecomeThoseOfTheAPI(t *testing.T) {
 	for text, want := range map[string]string{
 		"2w": "14d", "1h30m": "90m", "1.5h": "90m", "1w2d": "9d", "2W": "14d", "1h0m1s": "3601s", "010m0s": "10m", "1.5µs": "1500nanos", "0w": "0s",
+		"0.7d": "1008m", "0.1w": "1008m", "1ms2micros3nanos": "1002003nanos",
 		"24h": "24h", "6M": "6M", "0": "0", "-1": "-1", "1000000000d": "1000000000d",
 	} {
 		if got, err := Read(text, noon); err != nil || got.Duration != want {
