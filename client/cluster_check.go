@@ -13,6 +13,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"jeton/client/dnscache"
 )
 
 // checkConnections makes t verify the cluster of each new connection, if the Location names a cluster. A company's CA
@@ -47,7 +49,7 @@ func (l *nodeList) checkConnections(t *http.Transport) {
 }
 
 // checkingDial sends the check on the new connection itself, because one name can lead to several servers.
-func (l *nodeList) checkingDial(scheme string, dial dialFunc) dialFunc {
+func (l *nodeList) checkingDial(scheme string, dial dnscache.DialFunc) dnscache.DialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		ctx = context.WithValue(ctx, pinKey{l}, l.allowed(ctx)) // the node may leave the list during the dial
 		ctx, cancel := context.WithTimeout(ctx, 2*connectTimeout)

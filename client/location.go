@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"jeton/client/dnscache"
 )
 
 // A Location says where a cluster is at one moment.
@@ -33,7 +35,7 @@ var errRelocated = errors.New("the nodes' addresses have just changed")
 type nodeList struct {
 	locate func() (Location, error) // nil if the list never changes
 	ca     *caFile                  // nil unless the Location names the CA file
-	dial   dialFunc                 // of the default transport, without checkConnections
+	dial   dnscache.DialFunc        // of the default transport, without checkConnections
 
 	mu      sync.Mutex // keeps an older Location from replacing a newer Location
 	latest  atomic.Pointer[[]*url.URL]

@@ -10,16 +10,18 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"jeton/client/dnscache"
 )
 
 // lookUpAllEvery is how often requests look up the names of all nodes. A failover needs the address of a node that
 // the Client may never have dialed.
 const lookUpAllEvery = time.Minute
 
-// nodeDialer reaches the nodes that have TLS through a dnsCache.
+// nodeDialer reaches the nodes that have TLS through a DNS cache.
 type nodeDialer struct {
 	plain    *net.Dialer
-	cache    *dnsCache
+	cache    *dnscache.Cache
 	nodes    func() []*url.URL
 	lookedUp atomic.Pointer[lookedUpNodes]
 }
@@ -30,8 +32,8 @@ type lookedUpNodes struct {
 }
 
 func newNodeDialer(plain *net.Dialer, config Config, nodes func() []*url.URL) *nodeDialer {
-	lookup := confirmingLookup(cmp.Or(plain.Resolver, net.DefaultResolver))
-	return &nodeDialer{plain: plain, nodes: nodes, cache: newDNSCache(lookup, plain.DialContext, config.DNSFile, cmp.Or(config.Logger, slog.Default()))}
+	lookup := dnscache.ConfirmingLookup(cmp.Or(plain.Resolver, net.DefaultResolver))
+	return &nodeDialer{plain: plain, nodes: nodes, cache: dnscache.New(lookup, plain.DialContext, config.DNSFile, cmp.Or(config.Logger, slog.Default()))}
 }
 
 func (d *nodeDialer) dial(ctx context.Context, network, address string) (net.Conn, error) {

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"jeton/client/busyfile"
+	"jeton/client/tokentext"
 )
 
 // A Secret is a token or a password. Packages fmt, log/slog and encoding/json show it as
@@ -45,7 +48,7 @@ func File(path string) Source {
 			return "", err
 		}
 		var token Secret
-		if text, _, err = tokenIn(text); err == nil {
+		if text, _, err = tokentext.Find(text); err == nil {
 			token, err = oneToken(text)
 		}
 		if err != nil {
@@ -81,7 +84,7 @@ const maxFile = 4 << 20
 
 // readText reads a file as editors and shells save it: in UTF-8 or UTF-16, and with any line endings.
 func readText(path string) (string, error) {
-	file, err := openWhenFree(path)
+	file, err := busyfile.Open(path)
 	if err != nil {
 		return "", err
 	}

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"jeton/client/dnscache"
 	"jeton/cluster/peer"
-	"jeton/internal/system/dnscache"
 	"jeton/internal/system/logthrottle"
 	"jeton/internal/system/unreachable"
 )

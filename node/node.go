@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"jeton/admin"
+	"jeton/client/dnscache"
 	"jeton/cluster"
 	"jeton/cluster/peer"
 	"jeton/console"
@@ -33,7 +34,6 @@ import (
 	"jeton/internal/memory"
 	"jeton/internal/oidc"
 	"jeton/internal/overload"
-	"jeton/internal/system/dnscache"
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
 	"jeton/node/internal/clientport"

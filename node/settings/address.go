@@ -13,9 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"jeton/client/dnscache"
 	"jeton/cluster/peer"
-	"jeton/internal/system/dnscache"
-	"jeton/internal/system/machine"
 )
 
 // listenAddress is one of a node's two ports, resolved.
@@ -271,5 +270,5 @@ const lookupTimeout = 5 * time.Second
 func lookupHost(name string) ([]netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
-	return dnscache.Lookup(machine.Machine{})(ctx, "ip", name)
+	return dnscache.ConfirmingLookup(net.DefaultResolver)(ctx, "ip", name)
 }

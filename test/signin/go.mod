@@ -30,6 +30,7 @@ require (
 	golang.org/x/oauth2 v0.38.0 // indirect
 	golang.org/x/sys v0.51.0 // indirect
 	golang.org/x/text v0.45.0 // indirect
+	jeton/client v0.0.0 // indirect
 )
 
 replace jeton => ../..

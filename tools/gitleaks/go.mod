@@ -75,6 +75,7 @@ require (
 	golang.org/x/text v0.45.0 // indirect
 	gopkg.in/ini.v1 v1.67.0 // indirect
 	gopkg.in/yaml.v3 v3.0.1 // indirect
+	jeton/client v0.0.0 // indirect
 )
 
 replace jeton => ../..

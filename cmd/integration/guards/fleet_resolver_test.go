@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"jeton/client"
-	"jeton/internal/system/dnscache"
+	"jeton/client/dnscache"
 	"jeton/internal/testing/dnstest"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"

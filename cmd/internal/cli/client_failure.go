@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	jetonclient "jeton/client"
-	"jeton/internal/system/dnscache"
+	"jeton/client/dnscache"
 	"jeton/internal/system/errno"
 )
 

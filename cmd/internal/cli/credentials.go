@@ -20,7 +20,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"jeton/internal/system/dnscache"
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
 	"jeton/internal/text/shell"
@@ -264,7 +263,7 @@ func (p *Program) httpClientFor(cas []byte) *http.Client {
 		transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(cas)
 	}
 	transport.DialContext = p.Machine.Dialer(ConnectTimeout).DialContext
-	dns := dnscache.New(p.Machine, "", slog.New(slog.DiscardHandler)) // the command's error names the resolver
+	dns := p.Machine.DNSCache("", slog.New(slog.DiscardHandler)) // the command's error names the resolver
 	transport.DialTLSContext = dialTLS(dns.DialContext, transport.TLSClientConfig)
 	return &http.Client{
 		Transport:     transport,

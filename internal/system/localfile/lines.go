@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"jeton/client/tokentext"
 )
 
 var errControl = errors.New("has a control character")
@@ -78,13 +80,13 @@ func cutLine(text string) (line, end, rest string) {
 }
 
 func (l Lines) split(raw string) (entry, comment string, err error) {
-	entry = trimBlanks(raw)
+	entry = tokentext.TrimBlanks(raw)
 	if entry == "" || entry[0] == '#' {
 		return "", "", nil
 	}
 	if colon := strings.IndexByte(entry, ':'); colon >= 0 {
 		whole := entry
-		entry = trimBlanks(whole[:l.endOfValue(whole, colon+1)])
+		entry = tokentext.TrimBlanks(whole[:l.endOfValue(whole, colon+1)])
 		comment = whole[len(entry):]
 	}
 	if err := checkEncoding(entry); err != nil {
@@ -107,7 +109,7 @@ func (l Lines) endOfValue(line string, start int) int {
 		item, _, _ := strings.Cut(line[start:], ",")
 		longest := 0
 		for end := at - start; end < len(item) && end <= maxName; {
-			if end = commentAt(item, end+1); l.isName(trimBlanks(item[:end])) {
+			if end = commentAt(item, end+1); l.isName(tokentext.TrimBlanks(item[:end])) {
 				longest = end
 			}
 		}
@@ -137,12 +139,6 @@ func commentAt(line string, from int) int {
 	return len(line)
 }
 
-// trimBlanks removes surrounding characters that an editor does not show. A byte order mark
-// is one of them, because concatenated files have one in the middle.
-func trimBlanks(text string) string {
-	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' || unicode.IsSpace(r) || r == '\uFEFF' || r == '\u200B' })
-}
-
 // Rewrite replaces each entry with the result of change. If that is "", it removes the line,
 // except for its comment.
 func (l Lines) Rewrite(change func(entry string) string) Lines {
@@ -158,7 +154,7 @@ func (l Lines) Rewrite(change func(entry string) string) Lines {
 		case entry != "":
 			text.WriteString(entry + line.comment + line.end)
 		case line.comment != "":
-			text.WriteString(trimBlanks(line.comment) + line.end)
+			text.WriteString(tokentext.TrimBlanks(line.comment) + line.end)
 		}
 	}
 	l.text = text.String()

@@ -7,6 +7,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/windows"
+
+	"jeton/client/busyfile"
 )
 
 const (
@@ -24,7 +26,7 @@ func tryLock(target string) (unlock func(), err error) {
 	switch {
 	case err == nil:
 		return func() { _ = syscall.CloseHandle(handle) }, nil
-	case errors.Is(err, sharingViolation):
+	case errors.Is(err, busyfile.SharingViolation):
 		return nil, ErrLocked
 	default:
 		return nil, err

@@ -6,6 +6,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
+
+	"jeton/client/busyfile"
 )
 
 // MaxSize is the largest file, in bytes, that Read accepts.
@@ -27,7 +29,7 @@ func Read(path string) ([]byte, error) {
 // ReadUpTo returns the content of a file of at most limit bytes. Unlike Read, it also reads
 // a pipe, such as a shell's <(command).
 func ReadUpTo(path string, limit int) ([]byte, error) {
-	f, err := openWhenFree(path)
+	f, err := busyfile.Open(path)
 	if err != nil {
 		return nil, err
 	}

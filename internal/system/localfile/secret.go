@@ -6,6 +6,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"jeton/client/tokentext"
 )
 
 // Text removes what editors and tools add to a text or a secret: a leading byte order mark
@@ -56,7 +58,7 @@ func Token(data []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	token, number, err := tokenIn(text)
+	token, number, err := tokentext.Find(text)
 	if broken := checkEncoding(token); broken != nil {
 		return "", &EncodingError{number, broken}
 	}
@@ -78,7 +80,7 @@ func PEM(data []byte) ([]byte, error) {
 	text = strings.ReplaceAll(text, "----------BEGIN ", "-----\n-----BEGIN ")
 	clean := make([]byte, 0, len(text)+1)
 	for line := range strings.Lines(text) {
-		clean = append(append(clean, trimBlanks(line)...), '\n')
+		clean = append(append(clean, tokentext.TrimBlanks(line)...), '\n')
 	}
 	return clean, nil
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"jeton/client/busyfile"
 	"jeton/internal/system/errno"
 	"jeton/internal/system/fsync"
 )
@@ -145,8 +146,8 @@ func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, 
 // Rename is os.Rename for a file that other programs read. On Windows, it waits briefly for them to close
 // the file. After an error, both files are unchanged.
 func Rename(from, to string) error {
-	err := retryWhileBusy(busyTimeout, func() error { return os.Rename(from, to) })
-	if link, ok := errors.AsType[*os.LinkError](err); ok && mayBeBusy(err) {
+	err := busyfile.Retry(busyfile.Timeout, func() error { return os.Rename(from, to) })
+	if link, ok := errors.AsType[*os.LinkError](err); ok && busyfile.MayBeBusy(err) {
 		link.Err = fmt.Errorf("%w (if another program has the file open, close it there; otherwise check the file's permissions and its read-only attribute)", link.Err)
 	}
 	return err

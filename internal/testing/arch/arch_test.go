@@ -34,7 +34,7 @@ var rules = []rule{
 	commands("program", "cmd/internal/cli/...", "node"),
 	{
 		pkg:     "cmd/internal/cli",
-		ours:    []string{"internal/memory", "internal/system/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/text/strictjson", "internal/text/spelling", "internal/finding", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
+		ours:    []string{"internal/memory", "client/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/text/strictjson", "internal/text/spelling", "internal/finding", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
 		foreign: []string{"github.com/spf13", "golang.org/x/term"},
 	},
 	{
@@ -56,7 +56,7 @@ var rules = []rule{
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/text/wildcard"),
 	{
 		pkg:     "cmd/internal/cli/identity",
-		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli", "cmd/internal/cli/paste", "httpapi/response", "internal/system/localfile", "internal/text/shell", "security/token"},
+		ours:    []string{"client/dnscache", "client", "cmd/internal/cli", "cmd/internal/cli/paste", "httpapi/response", "internal/system/localfile", "internal/text/shell", "security/token"},
 		foreign: []string{"github.com/spf13"},
 	},
 	{
@@ -82,12 +82,12 @@ var rules = []rule{
 	commands("tokens", "internal/fleet", "internal/finding", "cmd/internal/cli/identity", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/finding", "internal/diskspace", "internal/memory", "internal/system/dnscache", "internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
+		ours:    []string{"internal/finding", "internal/diskspace", "internal/memory", "client/dnscache", "internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
 		pkg:     "node/settings",
-		ours:    []string{"internal/system/dnscache", "internal/text/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/system/localfile", "internal/text/levenshtein", "internal/oidc", "internal/text/shell", "internal/text/timevalue", "internal/text/yamltext"},
+		ours:    []string{"client/dnscache", "internal/text/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/system/localfile", "internal/text/levenshtein", "internal/oidc", "internal/text/shell", "internal/text/timevalue", "internal/text/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -333,7 +333,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster",
-		ours:    []string{"internal/slowness", "internal/diskspace", "internal/system/dnscache", "internal/integrity", "internal/system/longlock", "cluster/peer", "cluster/formation", "cluster/raftstore", "cluster/internal/rafterr", "cluster/internal/raftshim", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
+		ours:    []string{"internal/slowness", "internal/diskspace", "client/dnscache", "internal/integrity", "internal/system/longlock", "cluster/peer", "cluster/formation", "cluster/raftstore", "cluster/internal/rafterr", "cluster/internal/raftshim", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-autopilot", "golang.org/x/sys"},
 	},
 	{
@@ -420,9 +420,6 @@ var rules = []rule{
 		pkg: "internal/system/connlimit",
 	},
 	{
-		pkg: "internal/system/dnscache",
-	},
-	{
 		pkg:  "cmd/internal/forward",
 		ours: []string{"client", "internal/system/localfile", "internal/system/rawconn", "internal/system/tcpwatch"},
 	},
@@ -439,7 +436,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/system/localfile",
-		ours:    []string{"internal/text/shell"},
+		ours:    []string{"client/busyfile", "client/tokentext", "internal/text/shell"},
 		foreign: []string{"github.com/fsnotify/fsnotify", "golang.org/x/sys"},
 	},
 	{
@@ -528,6 +525,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/system/machine",
+		ours:    []string{"client/dnscache"},
 		foreign: []string{"golang.org/x/sys"},
 	},
 	{

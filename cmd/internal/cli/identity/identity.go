@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"jeton/client/dnscache"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/system/dnscache"
 	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )

@@ -1,4 +1,4 @@
-package dnscache_test
+package machine_test
 
 import (
 	"log/slog"
@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"jeton/internal/system/dnscache"
+	"jeton/client/dnscache"
 	"jeton/internal/system/machine"
 	"jeton/internal/testing/dnstest"
 	"jeton/internal/testing/testkit"
@@ -18,7 +18,7 @@ func TestAPodKeepsAnAddressWhileOnlySomeQueriesFail(t *testing.T) {
 		dns.Configure(t, "search broken.test svc.cluster.test cluster.test\noptions ndots:5 single-request")
 		const short, full = "jeton-0.jeton", "jeton-0.jeton.svc.cluster.test"
 		address, file := dns.Add(full), filepath.Join(t.TempDir(), dnscache.FileName)
-		cache := dnscache.New(machine.Machine{}, file, slog.New(slog.DiscardHandler))
+		cache := machine.Machine{}.DNSCache(file, slog.New(slog.DiscardHandler))
 		finds := func(name, when string) {
 			t.Helper()
 			if found, err := cache.LookupHost(t.Context(), name); !slices.Equal(found, []string{address}) {

@@ -1,3 +1,7 @@
+// Package dnscache keeps nodes reachable by name while the DNS resolver fails. Only TLS can tell whether a
+// remembered address still belongs to its node, so connections without TLS must not use this package.
+//
+// The package is exported only so that Jeton's server can share it. It may change in any release.
 package dnscache
 
 import (
@@ -24,15 +28,20 @@ const (
 	dnsMaxAddresses = 16
 )
 
+// FileName names a cache's file in a node's data directory, and in an enrolled directory.
+const FileName = "dns.json"
+
 type (
-	lookupFunc = func(ctx context.Context, network, host string) ([]netip.Addr, error)
-	dialFunc   = func(ctx context.Context, network, address string) (net.Conn, error)
+	// LookupFunc has the signature of [net.Resolver.LookupNetIP].
+	LookupFunc = func(ctx context.Context, network, host string) ([]netip.Addr, error)
+	// DialFunc has the signature of [net.Dialer.DialContext].
+	DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 )
 
-// dnsCache asks the resolver for every connection, and uses remembered addresses only while the resolver fails or hangs.
-type dnsCache struct {
-	lookup lookupFunc
-	dial   dialFunc
+// Cache asks the resolver for every connection, and uses remembered addresses only while the resolver fails or hangs.
+type Cache struct {
+	lookup LookupFunc
+	dial   DialFunc
 	file   string // "" for none
 	log    *slog.Logger
 
@@ -57,8 +66,9 @@ type dnsLookup struct {
 	err   error
 }
 
-func newDNSCache(lookup lookupFunc, dial dialFunc, file string, log *slog.Logger) *dnsCache {
-	c := &dnsCache{lookup: lookup, dial: dial, file: file, log: log, names: map[string]dnsEntry{}}
+// New returns a Cache. If file is "", the addresses stay in memory.
+func New(lookup LookupFunc, dial DialFunc, file string, log *slog.Logger) *Cache {
+	c := &Cache{lookup: lookup, dial: dial, file: file, log: log, names: map[string]dnsEntry{}}
 	for host, known := range readDNSFile(file) {
 		c.names[host] = dnsEntry{known: known}
 	}
@@ -70,19 +80,20 @@ func needsResolver(host string) bool {
 	return err != nil && host != "" && host != "localhost"
 }
 
-func resolverFailed(err error) bool {
+// ResolverFailed reports whether an error comes from a resolver that has not said whether the name exists.
+func ResolverFailed(err error) bool {
 	var dns *net.DNSError
 	return errors.As(err, &dns) && !dns.IsNotFound
 }
 
-// confirmingLookup returns a lookup that confirms "no such host" with StrictErrors. Without that option, Go reports
+// ConfirmingLookup returns a lookup that confirms "no such host" with StrictErrors. Without that option, Go reports
 // only one query's error, which can hide a SERVFAIL for a search domain or for the other address family. The first
 // attempt is not strict, because one broken search domain would then make every name fail.
-func confirmingLookup(r *net.Resolver) lookupFunc {
+func ConfirmingLookup(r *net.Resolver) LookupFunc {
 	// Only Go's resolver has StrictErrors. Outside of Linux, it may not know the system's name servers.
 	strict := &net.Resolver{StrictErrors: true, PreferGo: r.PreferGo || runtime.GOOS == "linux", Dial: r.Dial}
 	return func(ctx context.Context, network, host string) ([]netip.Addr, error) {
-		if found, err := r.LookupNetIP(ctx, network, host); err == nil || resolverFailed(err) {
+		if found, err := r.LookupNetIP(ctx, network, host); err == nil || ResolverFailed(err) {
 			return found, err
 		}
 		return strict.LookupNetIP(ctx, network, host)
@@ -90,14 +101,27 @@ func confirmingLookup(r *net.Resolver) lookupFunc {
 }
 
 // Refresh looks up a host in the background, so that its addresses are known before they are needed.
-func (c *dnsCache) Refresh(host string) {
+func (c *Cache) Refresh(host string) {
 	if needsResolver(host) {
 		c.start(host)
 	}
 }
 
+// LookupHost returns the addresses that DialContext would try.
+func (c *Cache) LookupHost(ctx context.Context, host string) ([]string, error) {
+	addresses, err := c.addresses(ctx, host)
+	if len(addresses) == 0 {
+		return nil, err
+	}
+	hosts := make([]string, len(addresses))
+	for i, address := range addresses {
+		hosts[i] = address.Unmap().String()
+	}
+	return hosts, nil
+}
+
 // addresses returns the resolver's response. If there is none, it returns the remembered addresses with an error.
-func (c *dnsCache) addresses(ctx context.Context, host string) ([]netip.Addr, error) {
+func (c *Cache) addresses(ctx context.Context, host string) ([]netip.Addr, error) {
 	if !needsResolver(host) {
 		return c.lookup(ctx, "ip", host)
 	}
@@ -109,7 +133,7 @@ func (c *dnsCache) addresses(ctx context.Context, host string) ([]netip.Addr, er
 	var err error = &net.DNSError{Name: host, Err: "no response", IsTimeout: true}
 	select {
 	case <-e.running.done:
-		if err = e.running.err; !resolverFailed(err) {
+		if err = e.running.err; !ResolverFailed(err) {
 			return e.running.found, err
 		}
 	case <-overdue:
@@ -122,7 +146,7 @@ func (c *dnsCache) addresses(ctx context.Context, host string) ([]netip.Addr, er
 }
 
 // start returns the host's entry, which has a running lookup.
-func (c *dnsCache) start(host string) dnsEntry {
+func (c *Cache) start(host string) dnsEntry {
 	return c.update(host, func(e *dnsEntry) {
 		if e.running == nil {
 			e.running = &dnsLookup{began: time.Now(), done: make(chan struct{})}
@@ -132,7 +156,7 @@ func (c *dnsCache) start(host string) dnsEntry {
 }
 
 // resolve outlives the dial that has started it, so that a late response still counts.
-func (c *dnsCache) resolve(host string, l *dnsLookup) {
+func (c *Cache) resolve(host string, l *dnsLookup) {
 	defer close(l.done)
 	ctx, cancel := context.WithTimeout(context.Background(), dnsTimeout)
 	defer cancel()
@@ -140,7 +164,7 @@ func (c *dnsCache) resolve(host string, l *dnsLookup) {
 	for i, address := range l.found {
 		l.found[i] = address.Unmap()
 	}
-	failing := resolverFailed(l.err)
+	failing := ResolverFailed(l.err)
 	switch before := c.entry(host); {
 	case failing && !before.failing:
 		c.log.Warn("the DNS resolver fails, so only the last known addresses of this name are used; check this machine's name servers",
@@ -169,14 +193,14 @@ func mergeAddresses(response, previous []netip.Addr) []netip.Addr {
 	return all[:min(len(all), dnsMaxAddresses)]
 }
 
-func (c *dnsCache) entry(host string) dnsEntry {
+func (c *Cache) entry(host string) dnsEntry {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.names[host]
 }
 
 // update edits the host's entry and returns it. It saves the addresses if they have changed.
-func (c *dnsCache) update(host string, edit func(*dnsEntry)) dnsEntry {
+func (c *Cache) update(host string, edit func(*dnsEntry)) dnsEntry {
 	c.mu.Lock()
 	e := c.names[host]
 	before := e.known

@@ -8,6 +8,9 @@ import (
 	"path/filepath"
 )
 
+// Stored returns the addresses that a cache's file has for a host.
+func Stored(file, host string) []netip.Addr { return readDNSFile(file)[host] }
+
 // readDNSFile treats a missing or damaged file as empty. The file needs neither a checksum nor a sync, because TLS
 // refuses a wrong address, and the resolver's next response replaces it.
 func readDNSFile(path string) (stored map[string][]netip.Addr) {
@@ -18,7 +21,7 @@ func readDNSFile(path string) (stored map[string][]netip.Addr) {
 }
 
 // save replaces only the addresses of one host, because several processes may share the file.
-func (c *dnsCache) save(host string) error {
+func (c *Cache) save(host string) error {
 	c.saving.Lock()
 	defer c.saving.Unlock()
 	stored := readDNSFile(c.file)

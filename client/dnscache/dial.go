@@ -14,7 +14,7 @@ import (
 const attemptDelay = 250 * time.Millisecond
 
 // DialContext connects to host:port. The caller must verify the other side with TLS.
-func (c *dnsCache) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+func (c *Cache) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || !needsResolver(host) {
 		return c.dial(ctx, network, address)
@@ -54,7 +54,7 @@ func (c *dnsCache) DialContext(ctx context.Context, network, address string) (ne
 
 // dialFirst returns the first connection that one of the addresses accepts, or the first error. If the lookup late
 // is not nil and ends meanwhile, its addresses are tried too.
-func (c *dnsCache) dialFirst(ctx context.Context, network string, addresses []netip.Addr, port string, late *dnsLookup) (net.Conn, error) {
+func (c *Cache) dialFirst(ctx context.Context, network string, addresses []netip.Addr, port string, late *dnsLookup) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	conns, failures := make(chan net.Conn), make(chan error, len(addresses)+dnsMaxAddresses)

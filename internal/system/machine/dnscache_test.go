@@ -1,4 +1,6 @@
-package dnscache
+// The tests of jeton/client/dnscache are here, because the client's module cannot import the test kits.
+
+package machine_test
 
 import (
 	"context"
@@ -13,10 +15,14 @@ import (
 	"testing/synctest"
 	"time"
 
+	"jeton/client/dnscache"
 	"jeton/internal/testing/testkit"
 )
 
 const (
+	// These repeat the constants of package dnscache.
+	dnsPatience, dnsTimeout, attemptDelay = 250 * time.Millisecond, 8 * time.Second, 250 * time.Millisecond
+
 	nodeName = "node0.test"
 	// The node accepts connections at the first two addresses.
 	oldIP, newIP, refusingIP, hangingIP = "10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"
@@ -26,7 +32,7 @@ const (
 // caller is a process that dials one node by its name.
 type caller struct {
 	*testing.T
-	cache    *Cache
+	cache    *dnscache.Cache
 	file     string
 	log      testkit.Log
 	response atomic.Pointer[response]
@@ -55,7 +61,7 @@ func slowly(r response) response {
 func tell(t *testing.T, play func(*caller)) {
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(dnsTimeout) // for the last lookup
-		c := &caller{T: t, file: filepath.Join(t.TempDir(), FileName)}
+		c := &caller{T: t, file: filepath.Join(t.TempDir(), dnscache.FileName)}
 		c.restart()
 		c.resolver(at(oldIP))
 		c.reaches(oldIP, 0)
@@ -64,7 +70,7 @@ func tell(t *testing.T, play func(*caller)) {
 }
 
 func (c *caller) restart() {
-	c.cache = newDNSCache(c.lookup, connect, c.file, slog.New(slog.NewTextHandler(&c.log, nil)))
+	c.cache = dnscache.New(c.lookup, connect, c.file, slog.New(slog.NewTextHandler(&c.log, nil)))
 }
 
 // resolver sets the response to later lookups, once the running lookup has ended.
@@ -212,7 +218,7 @@ func TestADamagedFileIsReplaced(t *testing.T) {
 			testkit.WriteFile(c.T, c.file, damaged)
 			c.restart()
 			c.reaches(oldIP, 0)
-			if stored := Stored(c.file, nodeName); len(stored) != 1 || stored[0].String() != oldIP {
+			if stored := dnscache.Stored(c.file, nodeName); len(stored) != 1 || stored[0].String() != oldIP {
 				c.Errorf("after %q, the file has %v", damaged, stored)
 			}
 		}

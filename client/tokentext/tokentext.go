@@ -1,4 +1,7 @@
-package localfile
+// Package tokentext finds the token in a file that a person has written.
+//
+// The package is exported only so that Jeton's server can share it. It may change in any release.
+package tokentext
 
 import (
 	"errors"
@@ -23,13 +26,12 @@ var (
 		`((?i:(?:authorization: *)?bearer)) )`)
 )
 
-// tokenIn returns the token in the text of a file, and the number of its line. It ignores blank lines,
+// Find returns the token in the text of a file, and the number of its line. It ignores blank lines,
 // comments, surrounding white space and one pair of quotes. Its errors never quote the token.
-func tokenIn(text string) (token string, number int, err error) {
-	blank := func(r rune) bool { return r <= ' ' || unicode.IsSpace(r) || r == '\uFEFF' || r == '\u200B' }
+func Find(text string) (token string, number int, err error) {
 	for i, line := range strings.Split(text, "\n") {
-		line = strings.TrimFunc(tokenComment.ReplaceAllString(line, ""), blank)
-		line = strings.TrimFunc(tokenQuotes.ReplaceAllString(line, "$1$2$3$4"), blank)
+		line = TrimBlanks(tokenComment.ReplaceAllString(line, ""))
+		line = TrimBlanks(tokenQuotes.ReplaceAllString(line, "$1$2$3$4"))
 		switch label := tokenLabel.FindStringSubmatch(line); {
 		case line == "":
 		case label != nil:
@@ -43,4 +45,10 @@ func tokenIn(text string) (token string, number int, err error) {
 		}
 	}
 	return token, number, nil
+}
+
+// TrimBlanks removes surrounding characters that an editor does not show. A byte order mark
+// is one of them, because concatenated files have one in the middle.
+func TrimBlanks(text string) string {
+	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' || unicode.IsSpace(r) || r == '\uFEFF' || r == '\u200B' })
 }
