@@ -8,7 +8,6 @@ import (
 	"io"
 	"strings"
 	"unicode/utf16"
-	"unicode/utf8"
 
 	"jeton/client/busyfile"
 	"jeton/client/tokentext"
@@ -82,7 +81,8 @@ func oneToken(text string) (Secret, error) {
 
 const maxFile = 4 << 20
 
-// readText reads a file as editors and shells save it: in UTF-8 or UTF-16, and with any line endings.
+// readText reads a file as editors and shells save it: in UTF-8, or in UTF-16 with a byte order mark, and
+// with any line endings.
 func readText(path string) (string, error) {
 	file, err := busyfile.Open(path)
 	if err != nil {
@@ -98,14 +98,16 @@ func readText(path string) (string, error) {
 	}
 	text := string(data)
 	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-		// UTF-16 begins with a byte order mark, or else with a character of which one byte is zero.
-		if len(data) >= 2 && (order.Uint16(data) == 0xFEFF || order.Uint16(data) < utf8.RuneSelf) {
+		if len(data) >= 2 && order.Uint16(data) == 0xFEFF {
 			units := make([]uint16, len(data)/2)
 			for i := range units {
 				units[i] = order.Uint16(data[2*i:])
 			}
 			text = string(utf16.Decode(units))
 		}
+	}
+	if strings.Contains(text, "\x00") {
+		return "", fmt.Errorf("%s has NUL bytes, so it may be UTF-16 without a byte order mark, UTF-32 or binary data: save it as UTF-8 text", path)
 	}
 	return plainText.Replace(text), nil
 }

@@ -9,7 +9,7 @@ import (
 	"jeton/security/tokenfile"
 )
 
-func TestEditsKeepTheFileAsItWasSaved(t *testing.T) {
+func TestEditsWriteUTF8AndKeepCommentsAndLineEnds(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "service_tokens")
 	kept := "  # tokens\nelastic/kibana/a:" + hashA.Text() + " # staging\n"
 	for way, save := range testkit.WaysToSave() {
@@ -23,7 +23,7 @@ func TestEditsKeepTheFileAsItWasSaved(t *testing.T) {
 			t.Fatalf("%s: %v", way, err)
 		}
 		got, err := os.ReadFile(path)
-		if want := save(kept + line("elastic/kibana/c", hashB)); err != nil || string(got) != want {
+		if want := testkit.InUTF8(way, kept+line("elastic/kibana/c", hashB)); err != nil || string(got) != want {
 			t.Errorf("%s: got %q, %v; want %q", way, got, err, want)
 		}
 		tokens, _ := tokenfile.Parse(got)

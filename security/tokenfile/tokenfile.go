@@ -2,7 +2,7 @@
 // reloads it when it changes.
 //
 // A line is NAMESPACE/SERVICE/NAME:HASH, as Elasticsearch writes it. Blank lines and
-// comments are ignored; edits keep them and the file's encoding. Unlike in Elasticsearch, a
+// comments are ignored; edits keep them and write UTF-8. Unlike in Elasticsearch, a
 // malformed line affects only its own token: a node reports and skips it. Commands refuse
 // to change the file until the line is corrected.
 //

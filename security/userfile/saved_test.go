@@ -62,15 +62,15 @@ func TestAnEditThatWouldTurnACommentIntoANameIsRefused(t *testing.T) {
 	expectText(t, dir, "users_roles", "admins:ann #2\n")
 }
 
-func TestEditsKeepTheFilesAsTheyWereSaved(t *testing.T) {
-	for _, save := range testkit.WaysToSave() {
+func TestEditsWriteUTF8AndKeepCommentsAndLineEnds(t *testing.T) {
+	for way, save := range testkit.WaysToSave() {
 		dir := t.TempDir()
 		write(t, dir, "users", save("ann:"+hashA.Text()+" # on call\n"))
 		write(t, dir, "users_roles", save("admins:ann # ask first\n"))
 		done(t)(userfile.Add(dir, "bob", hashB, []string{"admins", "readers"}))
 		done(t)(userfile.SetPassword(dir, "ann", hashB))
-		expectText(t, dir, "users", save("ann:"+hashB.Text()+" # on call\n"+line("bob", hashB)))
-		expectText(t, dir, "users_roles", save("admins:ann,bob # ask first\nreaders:bob\n"))
+		expectText(t, dir, "users", testkit.InUTF8(way, "ann:"+hashB.Text()+" # on call\n"+line("bob", hashB)))
+		expectText(t, dir, "users_roles", testkit.InUTF8(way, "admins:ann,bob # ask first\nreaders:bob\n"))
 	}
 }
 

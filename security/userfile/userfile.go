@@ -2,8 +2,8 @@
 // them for commands, and reloads them when they change.
 //
 // A line of `users` is NAME:HASH, one of `users_roles` is ROLE:NAME,NAME, both as
-// Elasticsearch writes them. Blank lines and comments are ignored; edits keep them and the
-// file's encoding. A malformed line affects nothing else: a node reports and skips it.
+// Elasticsearch writes them. Blank lines and comments are ignored; edits keep them and
+// write UTF-8. A malformed line affects nothing else: a node reports and skips it.
 // Commands refuse to change the files until the line is corrected.
 //
 // The package does not check whether a role exists. The users in the cluster's replicated

@@ -50,7 +50,7 @@ func TestResetPasswordNeedsOneOfTheTwoDirectories(t *testing.T) {
 
 func TestTheAnswerAndThePasswordMayBeSavedInAnyWay(t *testing.T) {
 	n := newResetNode(t, accepted)
-	for _, way := range []string{"UTF-16LE with BOM, CRLF", "UTF-16BE, LF"} {
+	for _, way := range []string{"UTF-16LE with BOM, CRLF", "UTF-16BE with BOM, LF"} {
 		n.set = ""
 		if o := n.reset(t, testkit.WaysToSave()[way]("yes\npässword\npässword\n"), "-u", "elastic", "-i"); o.Code != exit.OK || n.set != "pässword" {
 			t.Errorf("%s: %+v sets %q", way, o, n.set)

@@ -1,6 +1,7 @@
 package localfile_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,21 +19,32 @@ func TestATextIsTheSameHoweverItIsSaved(t *testing.T) {
 	}
 }
 
-func TestUTF16WithoutAMarkNeedNotBeginWithLatinLetters(t *testing.T) {
-	for _, way := range []string{"UTF-16LE, CRLF", "UTF-16BE, LF"} {
-		if got, err := localfile.Decode([]byte(testkit.WaysToSave()[way]("пароль\n"))); got != "пароль\n" || err != nil {
+func TestTheCtrlZOfWindowsCopyIsDropped(t *testing.T) {
+	for way, save := range testkit.WaysToSave() {
+		if got, err := localfile.Secret([]byte(save("пароль\n\x1a"))); got != "пароль" || err != nil {
 			t.Errorf("%s: %q, %v", way, got, err)
 		}
+	}
+}
+
+func TestEveryReaderNamesUTF16WithoutAMark(t *testing.T) {
+	const cause = "UTF-16 without a byte order mark"
+	for _, way := range []string{"UTF-16LE with BOM, CRLF", "UTF-16BE with BOM, LF"} {
+		data := []byte(testkit.WaysToSave()[way]("admins:ann\n"))[2:]
+		_, err := localfile.Secret(data)
+		testkit.WantError(t, err, cause)
+		_, err = localfile.Token(data)
+		testkit.WantError(t, err, cause)
+		_, err = localfile.PEM(data)
+		testkit.WantError(t, err, cause)
+		testkit.WantError(t, slices.Collect(localfile.NewLines(data).All())[0].Err, cause)
 	}
 }
 
 func TestAnotherEncodingIsNamedWithItsLine(t *testing.T) {
 	for data, want := range map[string]string{
 		"a\r\nb\r\n# caf\xe9\r\n":       "line 3 is not UTF-8 text, but perhaps Windows-1252",
-		"\xff\xfe\x00\x00a\x00\x00\x00": "line 1 is UTF-32",
-		"\x00\x00\x00a":                 "line 1 is UTF-32",
-		"\xff\xfea\x00\n\x00b:c":        "line 2 is not valid UTF-16",
-		"\xff\xfea\x00\x00\xd8a\x00":    "line 1 is not valid UTF-16",
+		"\xff\xfe\x00\x00a\x00\x00\x00": "line 1 has NUL bytes, so it may be UTF-16 without a byte order mark, UTF-32",
 		"a:b\nc\x00:\x00d\x00\n\x00":    "line 2 has NUL bytes",
 	} {
 		if _, err := localfile.Decode([]byte(data)); err == nil || !strings.HasPrefix(err.Error(), want) {

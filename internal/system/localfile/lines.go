@@ -13,16 +13,14 @@ import (
 var errControl = errors.New("has a control character")
 
 // Lines is a file with one entry of the form KEY:VALUE on each line, in any encoding and with
-// any line ends that Decode accepts. An edit returns a new Lines, and keeps the encoding, the
-// comments and every byte of the other lines.
+// any line ends that Decode accepts. An edit returns a new Lines, and keeps the line ends, the
+// comments and the other lines.
 //
 // A comment begins with a '#' at the start of a line, or with white space and '#' after the
 // colon. Any other '#' is part of a name.
 type Lines struct {
-	text     string
-	encoding encoding
-	broken   *EncodingError
-	isName   func(string) bool
+	text   string
+	isName func(string) bool
 }
 
 // Line is one line of Lines.
@@ -37,11 +35,7 @@ type Line struct {
 }
 
 // NewLines returns the lines of a file's content.
-func NewLines(data []byte) Lines {
-	var l Lines
-	l.text, l.encoding, l.broken = toUTF8(data)
-	return l
-}
+func NewLines(data []byte) Lines { return Lines{text: toUTF8(data)} }
 
 // WithNames is for files whose values are names, separated by commas. A name for which
 // isName is true is not cut off at a comment, so that a user may be called "build #2".
@@ -50,13 +44,9 @@ func (l Lines) WithNames(isName func(string) bool) Lines {
 	return l
 }
 
-// All returns the lines. A file that cannot be decoded has a single line, with the error.
+// All returns the lines.
 func (l Lines) All() iter.Seq[Line] {
 	return func(yield func(Line) bool) {
-		if l.broken != nil {
-			yield(Line{Number: l.broken.Line, Err: l.broken.Err})
-			return
-		}
 		for number, rest := 1, l.text; rest != ""; number++ {
 			line := Line{Number: number}
 			line.raw, line.end, rest = cutLine(rest)
@@ -174,9 +164,9 @@ func (l Lines) Append(entry string) Lines {
 	return l
 }
 
-// Bytes returns the content in its original encoding. Callers must not write back a file
-// that has a line with an error.
-func (l Lines) Bytes() []byte { return l.encoding.encode(l.text) }
+// Bytes returns the content as UTF-8 without a byte order mark. Callers must not write back a
+// file that has a line with an error.
+func (l Lines) Bytes() []byte { return []byte(l.text) }
 
 // IsEntry reports whether a line with this text is read as exactly this entry.
 func IsEntry(text string) bool {

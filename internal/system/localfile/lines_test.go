@@ -47,12 +47,12 @@ func TestALineThatIsNotTextAffectsNoOther(t *testing.T) {
 	}
 }
 
-func TestAnEditKeepsEncodingLineEndsAndComments(t *testing.T) {
+func TestAnEditWritesUTF8AndKeepsLineEndsAndComments(t *testing.T) {
 	changes := map[string]string{"a:1": "a:1", "b:2": "b:two"}
 	for way, save := range testkit.WaysToSave() {
 		lines := localfile.NewLines([]byte(save("# 𝄞\n a:1 \nb:2  # kept\nc:3\nd:4 # also kept")))
 		got := lines.Rewrite(func(entry string) string { return changes[entry] }).Append("e:5").Bytes()
-		if want := save("# 𝄞\n a:1 \nb:two  # kept\n# also kept\ne:5\n"); string(got) != want {
+		if want := testkit.InUTF8(way, "# 𝄞\n a:1 \nb:two  # kept\n# also kept\ne:5\n"); string(got) != want {
 			t.Errorf("%s: got %q, want %q", way, got, want)
 		}
 	}

@@ -17,16 +17,15 @@ func Text(raw string) string {
 	return strings.TrimRight(strings.TrimPrefix(raw, byteOrderMark), "\r\n")
 }
 
-// Secret returns the password, passphrase or shared secret in a file. It converts UTF-16 and
-// removes a byte order mark and trailing line breaks. Everything else is part of the secret,
-// also spaces, '#' and bytes that are not text: stored hashes and sealed keys depend on them.
+// Secret returns the password, passphrase or shared secret in a file. It accepts the files that
+// DecodeLeniently accepts, and removes trailing line breaks. Everything else is part of the secret,
+// also spaces, '#' and bytes that are not UTF-8: stored hashes and sealed keys depend on them.
 // Doubt finds what was probably not meant. The error is an *EncodingError.
 func Secret(data []byte) (string, error) {
-	text, _, broken := toUTF8(data)
-	if broken != nil {
-		return "", broken
+	if _, err := DecodeLeniently(data); err != nil {
+		return "", err
 	}
-	return strings.TrimRight(text, "\r\n"), nil
+	return strings.TrimRight(toUTF8(data), "\r\n"), nil // with its inner line ends unchanged
 }
 
 // Doubt describes a part of a secret that its owner probably does not see and would not
@@ -72,11 +71,11 @@ func PEM(data []byte) ([]byte, error) {
 	if bytes.HasPrefix(data, []byte{0x30, 0x82}) || bytes.HasPrefix(data, []byte{0x30, 0x81}) { // an ASN.1 sequence
 		return nil, errors.New("is binary, such as DER or PKCS #12: convert it to PEM with openssl")
 	}
-	text, _, broken := toUTF8(data)
-	if broken != nil {
-		return nil, broken
+	text, err := DecodeLeniently(data)
+	if err != nil {
+		return nil, err
 	}
-	text = strings.ReplaceAll(withLineFeeds(text), byteOrderMark, "")
+	text = strings.ReplaceAll(text, byteOrderMark, "")
 	text = strings.ReplaceAll(text, "----------BEGIN ", "-----\n-----BEGIN ")
 	clean := make([]byte, 0, len(text)+1)
 	for line := range strings.Lines(text) {

@@ -105,7 +105,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"internal/text/timevalue", "internal/diskspace", "internal/memory", "internal/budget", "internal/finding/...", "internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
+		ours: []string{"internal/text/timevalue", "internal/diskspace", "internal/memory", "internal/budget", "internal/finding/...", "internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/system/localfile", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
 	},
 	{
 		pkg:  "admin",
@@ -437,7 +437,7 @@ var rules = []rule{
 	{
 		pkg:     "internal/system/localfile",
 		ours:    []string{"client/busyfile", "client/tokentext", "internal/text/shell"},
-		foreign: []string{"github.com/fsnotify/fsnotify", "golang.org/x/sys"},
+		foreign: []string{"github.com/fsnotify/fsnotify", "golang.org/x/sys", "golang.org/x/text/encoding/unicode", "golang.org/x/text/transform"},
 	},
 	{
 		pkg:  "internal/budget",

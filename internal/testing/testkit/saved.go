@@ -6,21 +6,27 @@ import (
 )
 
 // WaysToSave returns, by name, functions that encode a text with line feeds as editors and
-// shells save it: each combination of encoding, byte order mark and line end.
+// shells save it: each combination of encoding and line end.
 func WaysToSave() map[string]func(text string) string {
+	const mark = "\uFEFF"
 	ways := map[string]func(string) string{}
 	for encoding, encode := range map[string]func(string) string{
-		"UTF-8":    func(text string) string { return text },
-		"UTF-16LE": func(text string) string { return toUTF16(text, 0, 8) },
-		"UTF-16BE": func(text string) string { return toUTF16(text, 8, 0) },
+		"UTF-8":             func(text string) string { return text },
+		"UTF-8 with BOM":    func(text string) string { return mark + text },
+		"UTF-16LE with BOM": func(text string) string { return toUTF16(mark+text, 0, 8) },
+		"UTF-16BE with BOM": func(text string) string { return toUTF16(mark+text, 8, 0) },
 	} {
-		for marked, mark := range map[string]string{"": "", " with BOM": "\uFEFF"} {
-			for ending, end := range map[string]string{"LF": "\n", "CRLF": "\r\n", "CR": "\r"} {
-				ways[encoding+marked+", "+ending] = func(text string) string { return encode(mark + strings.ReplaceAll(text, "\n", end)) }
-			}
+		for ending, end := range map[string]string{"LF": "\n", "CRLF": "\r\n", "CR": "\r"} {
+			ways[encoding+", "+ending] = func(text string) string { return encode(strings.ReplaceAll(text, "\n", end)) }
 		}
 	}
 	return ways
+}
+
+// InUTF8 returns a text in plain UTF-8, with the line ends of one of WaysToSave.
+func InUTF8(way, text string) string {
+	_, ending, _ := strings.Cut(way, ", ")
+	return WaysToSave()["UTF-8, "+ending](text)
 }
 
 func toUTF16(text string, firstShift, secondShift int) string {

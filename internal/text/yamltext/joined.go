@@ -26,7 +26,6 @@ func checkJoins(text string) error {
 // WithoutMarks removes the byte order marks of files that were joined. It also returns the numbers of the
 // lines on which those files begin.
 func WithoutMarks(text string) (plain string, starts []int) {
-	text = strings.TrimSuffix(text, "\x1a") // Windows' copy command appends it
 	if !strings.Contains(text, "\uFEFF") {
 		return text, nil
 	}

@@ -23,6 +23,9 @@ func restorePassphrase(p *cli.Program, path string, of *bufio.Reader) (jetonclie
 		raw = localfile.Text(string(data))
 		return localfile.Secret(data)
 	}, path, cli.MaxSecretFile)
+	if err != nil && raw != "" && opens(raw, of) { // up to 0.9.0, a passphrase could have NUL bytes
+		return jetonclient.Secret(raw), nil
+	}
 	if err != nil {
 		return "", fmt.Errorf("--passphrase-file: %w", err)
 	}

@@ -116,7 +116,10 @@ func readToken(dir string) (token.Bearer, error) {
 	if err != nil {
 		return token.Bearer{}, err
 	}
-	text, _ := localfile.Token(data) // empty after an error
+	text, err := localfile.Token(data)
+	if err != nil {
+		return token.Bearer{}, fmt.Errorf("the file token does not contain a service token: %w", err)
+	}
 	b, ok := token.ParseBearer(text)
 	if !ok {
 		return b, errors.New("the file token does not contain a service token")
