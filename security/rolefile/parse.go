@@ -80,6 +80,9 @@ func Parse(data []byte) (*Roles, []Error) {
 	if notText, ok := errors.AsType[*localfile.EncodingError](err); ok {
 		return roles, []Error{{Line: notText.Line, Err: notText.Err}}
 	}
+	if join := yamltext.FindJoin(text); join != nil { // in a comment, it would give one role's privileges to the previous role
+		return roles, []Error{{Line: join.Line, Err: errors.New(join.Reason)}}
+	}
 	var wrong []Error
 	lines := map[string]int{}
 	for s := range split(text) {
@@ -174,7 +177,6 @@ type segment struct {
 // split cuts the file before each line that is not indented. Comments that are not
 // indented and document markers become blank lines, so that line numbers stay correct.
 func split(text string) iter.Seq[segment] {
-	text, _ = yamltext.WithoutMarks(text)
 	return func(yield func(segment) bool) {
 		var current segment
 		number := 0

@@ -37,13 +37,14 @@ func TestHarmlessUntidinessLosesNoRole(t *testing.T) {
 
 func TestAMistakeIsNamedWithItsLine(t *testing.T) {
 	for text, want := range map[string]string{
-		"a:\n  cluster:\n  \t- all\n":                     "line 3 is indented with a tab",
-		"a:\n  cluster: [all]\n\trun_as: [b]\n":           "line 3 is indented with a tab",
-		"a:\n  description: caf\xe9\n":                    "line 2 is not UTF-8 text, but perhaps Windows-1252",
-		"a: # \xe9\n  description: 'a # caf\xe9'\n":       "line 2 is not UTF-8 text",
-		"a:\n  description: |\n    # caf\xe9\n":           "line 2 is not UTF-8 text",
-		"a:\n  misplaced_role:\n  cluster: [all]\n":       "misplaced_role",
-		"a:\n  metadata: " + strings.Repeat("[", 500_000): "is nested too deeply",
+		"a:\n  cluster:\n  \t- all\n":                          "line 3 is indented with a tab",
+		"a:\n  cluster: [all]\n\trun_as: [b]\n":                "line 3 is indented with a tab",
+		"a:\n  description: caf\xe9\n":                         "line 2 is not UTF-8 text, but perhaps Windows-1252",
+		"a: # \xe9\n  description: 'a # caf\xe9'\n":            "line 2 is not UTF-8 text",
+		"a:\n  description: |\n    # caf\xe9\n":                "line 2 is not UTF-8 text",
+		"a:\n  run_as: [b]\n# end\uFEFFb:\n  cluster: [all]\n": "byte order mark",
+		"a:\n  misplaced_role:\n  cluster: [all]\n":            "misplaced_role",
+		"a:\n  metadata: " + strings.Repeat("[", 500_000):      "is nested too deeply",
 	} {
 		if roles, wrong := rolefile.Parse([]byte(text)); roles.Len() != 0 || len(wrong) != 1 || !strings.Contains(wrong[0].Error(), want) {
 			t.Errorf("%.40q: %v, %v", text, roles, wrong)

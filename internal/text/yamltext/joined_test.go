@@ -1,20 +1,20 @@
 package yamltext
 
 import (
-	"maps"
+	"strings"
 	"testing"
 )
 
-func TestOnlyTheMarkThatBeginsAFileIsRemoved(t *testing.T) {
-	for text, want := range map[string]map[string]string{
-		"a: x\n\uFEFFb: z\n":       {"a": "x", "b": "z"},
-		"a: x\n# old \uFEFFb: z\n": {"a": "x"},
-		"a: \"\uFEFFb: z\"\n":      {"a": "\uFEFFb: z"},
-		"{\"a\": \"x\uFEFFb: z\"}": {"a": "x\uFEFFb: z"},
-	} {
-		var got map[string]string
-		if top, err := Parse(text); err != nil || top.Decode(&got) != nil || !maps.Equal(got, want) {
-			t.Errorf("%q: %q, %v", text, got, err)
+func TestTheMarkOfASecondFileIsRefusedWithItsLine(t *testing.T) {
+	for _, text := range []string{"a: x\n\uFEFFb: z\n", "a: x\nb: y\uFEFFc: z\n", "a: x\n# no line break\uFEFFb: z\n"} {
+		if _, err := Parse(text); err == nil || !strings.HasPrefix(err.Error(), "line 2 has an invisible byte order mark") {
+			t.Errorf("%q: %v", text, err)
 		}
+	}
+}
+
+func TestAStringInJSONMayHaveAMark(t *testing.T) {
+	if top, err := Parse("{\"a\": \"x\uFEFFy\"}"); err != nil || top.Content[1].Value != "x\uFEFFy" {
+		t.Errorf("%+v, %v", top, err)
 	}
 }

@@ -3,7 +3,6 @@
 package yamltext
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -42,12 +41,8 @@ func parseText(text string, several bool) ([]*yaml.Node, error) {
 	if !utf8.ValidString(text) {
 		return parseNonUTF8(text, several)
 	}
-	var starts []int
-	if !json.Valid([]byte(text)) { // in JSON, a byte order mark can only be part of a string
-		text, starts = WithoutMarks(text)
-		if err := checkJoins(text); err != nil {
-			return nil, err
-		}
+	if join := FindJoin(text); join != nil {
+		return nil, join
 	}
 	if at := longTagPrefix.FindStringIndex(text); at != nil { // the library copies it into every tagged value
 		return nil, &SyntaxError{strings.Count(text[:at[1]], "\n") + 1, "has a %TAG directive that is too long: remove it"}
@@ -69,9 +64,6 @@ func parseText(text string, several bool) ([]*yaml.Node, error) {
 	}
 	if err != nil {
 		return nil, explain(text, err)
-	}
-	if several {
-		tops = splitFiles(tops, starts)
 	}
 	return tops, nil
 }
@@ -114,7 +106,7 @@ func IsNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag(
 
 var (
 	tabsBeforeNothing = regexp.MustCompile(`(?m)^ *\t[ \t]*(#|$)`)
-	longTagPrefix     = regexp.MustCompile(`(^|[\n\r\x{85}\x{2028}\x{2029}\x{FEFF}])%TAG[ \t]+\S+[ \t]+\S{64}`)
+	longTagPrefix     = regexp.MustCompile(`(^|[\n\r\x{85}\x{2028}\x{2029}])%TAG[ \t]+\S+[ \t]+\S{64}`)
 	tabIndent         = regexp.MustCompile(`(?m)^ *\t`)
 	indentAndKey      = regexp.MustCompile(`(?m)^[ \x{A0}]*(-[ \x{A0}]+)?([\w.-]+:[ \x{A0}]+)?`)
 	markdownFence     = regexp.MustCompile("(?m)^```")
