@@ -83,7 +83,16 @@ func TestARestoreFailsIfTheRequestedCAWasNotRestored(t *testing.T) {
 
 // A scheduled backup seals the CA's key with the bytes of its passphrase file.
 func TestAPassphraseFileThatIsNotUTF8OpensAScheduledBackup(t *testing.T) {
-	const passphrase = "caf\xe9 au lait, please"
+	restoreWithFile(t, "caf\xe9 au lait, please", "is not UTF-8 text", `{"passphrase_base64":"Y2Fm6SBhdSBsYWl0LCBwbGVhc2U="}`)
+}
+
+// Up to 0.9.0, a node accepted any bytes as the passphrase of its scheduled backups.
+func TestAPassphraseFileWithNULBytesStillOpensItsBackup(t *testing.T) {
+	restoreWithFile(t, "\xff random\x00bytes", "restored", `{"passphrase_base64":"/yByYW5kb20AYnl0ZXM="}`)
+}
+
+func restoreWithFile(t *testing.T, passphrase, stderr, sent string) {
+	t.Helper()
 	key, err := backup.Seal(passphrase, "c", "the key")
 	if err != nil {
 		t.Fatal(err)
@@ -95,8 +104,8 @@ func TestAPassphraseFileThatIsNotUTF8OpensAScheduledBackup(t *testing.T) {
 	text := strings.Replace(story.BackupText(t), `{"certificate":"c"}`, string(ca), 1)
 	a := commandtest.NewStub(t, map[string]string{"POST /_jeton/backup/_restore": `{"backup":{}}`})
 	commandtest.Jeton(t, []string{"JETON_URL=" + a.URL}, text, "backup", "restore", "-", "--passphrase-file", testkit.TempFile(t, passphrase+"\r\n")).
-		Expect(t, exit.OK, "no differences\n", "is not UTF-8 text")
-	if got := a.LastRequest(); !strings.Contains(got, `{"passphrase_base64":"Y2Fm6SBhdSBsYWl0LCBwbGVhc2U="}`) {
+		Expect(t, exit.OK, "no differences\n", stderr)
+	if got := a.LastRequest(); !strings.Contains(got, sent) {
 		t.Errorf("asked %s", got)
 	}
 }

@@ -26,7 +26,7 @@ func TestOddButValidRecordsAreExportedForApply(t *testing.T) {
 		{recordOf(Role, "deep", account.Descriptor{Metadata: object{"a": deep}})},
 	}
 	for _, text := range []string{
-		"", "\x00", "\x7f", "\u009f", "\ufffd", "\ufffe", "\uffff", "\u2028", "a\r\nb", "\t", "${HOME}", "```", "---", "...", "<<", "=", "? a", "a,b", "/a:b,c", "/a: b",
+		"", "\x00", "\x7f", "\u009f", "\ufffd", "a\ufeffb", "\ufffe", "\uffff", "\u2028", "a\r\nb", "\t", "${HOME}", "```", "---", "...", "<<", "=", "? a", "a,b", "/a:b,c", "/a: b",
 		"%TAG ! " + strings.Repeat("x", 70), "Ã©", "ÿþ", "\u00a0", "-\u00a0a", "a\u00a0\u00a0b:\u00a0", strings.Repeat("k", 2000), strings.Repeat("a\u00a0 ", 400),
 		"-----BEGIN X-----\n", "AB\n", "Infinity", "NaN", "true", "0x1f", "1_000", "12:30:45", "!a", "&a", "*/*", "{id}",
 	} {
