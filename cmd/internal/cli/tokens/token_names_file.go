@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/csv"
 	"errors"
+	"fmt"
 	"io"
 	"iter"
 	"maps"
@@ -54,21 +55,35 @@ func (l *nameList) add(name string, line int) {
 	}
 }
 
-// csvSeparator finds a separator after the first word of a line. A table has commas only in later columns.
-var csvSeparator = regexp.MustCompile(`(?m)^[ "]*[\w/-]*[ "]*([,;\t|])`)
+// findLayout returns the separator, which is a space for a table, and the line of the header, or 0 without a header.
+func findLayout(text string) (separator rune, headerLine int) {
+	for c := range keyfile.Candidates(text) {
+		switch {
+		case strings.HasPrefix(strings.TrimSpace(c.Text), "#"):
+		case asHeader(c.Cells) != nil:
+			return c.Separator, c.Line
+		case headerLine == 0 && asHeader(strings.Fields(c.Text)) != nil: // keep searching, because a title may have these words
+			separator, headerLine = ' ', c.Line
+		case separator == 0 && len(c.Cells) > 1 && oneWord.MatchString(c.Cells[0]): // a table has commas only in later columns
+			separator = c.Separator
+		}
+	}
+	return cmp.Or(separator, ' '), headerLine
+}
+
+var oneWord = regexp.MustCompile(`^[\w/-]* *$`)
 
 // readNames reads the table or CSV of token list, with or without the header, or one name per line. Unless account
 // is "", all tokens must belong to it. Errors quote nothing, because the file may have secrets.
 func readNames(text, account string) (list nameList, err error) {
-	separator, comment := ' ', '#'
-	text = strings.NewReplacer("\n\ufeff", "\n", "\u00a0", " ").Replace(text) // from joined files, and from web pages
-	if match := csvSeparator.FindStringSubmatch(text); match != nil {
-		separator, comment = rune(match[1][0]), 0
-	} else {
-		text = strings.ReplaceAll(text, `"`, "") // in a table, quotation marks need not come in pairs
+	text = strings.ReplaceAll(keyfile.WithoutMarks(text), "\u00a0", " ") // web pages have no-break spaces
+	separator, headerLine := findLayout(text)
+	var comment rune
+	if separator == ' ' {
+		text, comment = strings.ReplaceAll(text, `"`, ""), '#' // in a table, quotation marks need not come in pairs
 	}
-	r := csv.NewReader(strings.NewReader(text))
-	r.Comma, r.Comment, r.FieldsPerRecord, r.TrimLeadingSpace = separator, comment, -1, separator != '\t'
+	r := keyfile.NewReader(strings.NewReader(text), separator)
+	r.Comment = comment
 	var header []string
 	lines, tableWidth := strings.Split(text, "\n"), len(TokenHeader)
 	list.created = map[string]time.Time{}
@@ -78,7 +93,7 @@ func readNames(text, account string) (list nameList, err error) {
 			return list, nil
 		}
 		if broken, ok := errors.AsType[*csv.ParseError](err); ok {
-			return list, keyfile.RowError{Line: broken.StartLine, Reason: `a quotation mark is misplaced: put the whole cell in "…", and double those in it`}
+			return list, keyfile.RowError{Line: broken.StartLine, Reason: keyfile.MisplacedQuote}
 		}
 		line, _ := r.FieldPos(0)
 		switch columns, whole := asHeader(cells), strings.TrimSpace(strings.Join(cells, "")); {
@@ -90,6 +105,9 @@ func readNames(text, account string) (list nameList, err error) {
 				}
 			}
 		case whole == "", line == 1 && (whole == "sep=" || strings.EqualFold(whole, "name")): // Excel's hint, or one column's header
+		case line < headerLine && isTitle(cells):
+		case line < headerLine && !namesItsAccount(cells): // a title of one word would pass as a token's name
+			return list, keyfile.RowError{Line: line, Reason: fmt.Sprintf("it is above the header in row %d: remove it if it is a title, or else move it below the header", headerLine)}
 		default:
 			name, err := nameIn(cells, header, account)
 			if err != nil {
@@ -103,6 +121,17 @@ func readNames(text, account string) (list nameList, err error) {
 			}
 		}
 	}
+}
+
+// isTitle reports whether a row of CSV has only one cell, with several words. Any other row above the header may be a
+// token in a file that was sorted, and skipping it would leave that token valid.
+func isTitle(cells []string) bool {
+	return strings.Contains(strings.TrimSpace(cells[0]), " ") && strings.TrimSpace(strings.Join(cells[1:], "")) == ""
+}
+
+func namesItsAccount(cells []string) bool {
+	_, err := nameIn(cells, nil, "")
+	return err == nil
 }
 
 // tableGap separates the cells of a table, which may have single spaces themselves.
@@ -209,7 +238,7 @@ func nameIn(cells, header []string, account string) (string, error) {
 	case token.Redact(cell("name")) != cell("name"):
 		return "", errors.New("it is a secret, not a name: revoke it with --value-file")
 	case cmp.Or(cell("type"), "index") != "index" || cmp.Or(cell("nodes"), "all") != "all":
-		return "", errors.New("it is neither one name nor the row of a replicated token: remove notes and file tokens, and list the tokens without --imported")
+		return "", errors.New("it is neither one name nor the row of a replicated token: remove titles, notes and file tokens, and list the tokens without --imported")
 	case parts[0] == "" && token.ValidName(cell("name")):
 		return "", errors.New("the name has no account: write ACCOUNT/NAME, or run 'jeton token revoke ACCOUNT --names-file FILE'")
 	case len(parts) != 3 || !token.ValidName(parts[0]) || !token.ValidName(parts[1]) || !token.ValidName(parts[2]):

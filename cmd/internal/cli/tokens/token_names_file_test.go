@@ -16,6 +16,8 @@ func TestAListOfNamesIsReadAsPeopleSaveIt(t *testing.T) {
 		"CSV after grep":    "shop/web,a,index,\nshop/web,'-b,index,\n",
 		"spreadsheet":       "sep=;\nNote;Name;Service_Account\n\"two\nlines\";a;shop/web\n;;\nsee #12;-b;shop/web\n",
 		"tabs and quotes":   "\"service_account\"\t\"name\"\n\"shop/web\"\t\"a\"\nshop/web\t-b\n",
+		"title":             "Unused tokens of shop/web;;\n;;\nservice_account;name;type\nshop/web;a;index\nshop/web;-b;index\n",
+		"sorted CSV":        "shop/web,a,index\nservice_account,name,type\nshop/web,-b,index\n",
 		"account then name": "shop/web a\nshop/web -b\n",
 	} {
 		if list, err := readNames(text, "shop/web"); err != nil || strings.Join(list.names, " ") != "shop/web/a shop/web/-b" {
@@ -42,4 +44,15 @@ func TestABadRowOfNamesIsReportedByItsNumber(t *testing.T) {
 	}
 	_, err := readNames("Service Account,Name,Nodes\nshop/api,a,", "shop/web")
 	testkit.WantError(t, err, "different account")
+}
+
+func TestATitleIsNeverTakenForAToken(t *testing.T) {
+	for _, text := range []string{
+		"production\n\nservice_account,name\nshop/web,a\n",
+		"Exported,2030-12-31\n\nservice_account;name\nshop/web;a\n",
+		"Unused tokens, by age\n\nNAME  NODES\na  all\n",
+	} {
+		_, err := readNames(text, "shop/web")
+		testkit.WantError(t, err, "row 1: it is above the header in row 3: remove it if it is a title")
+	}
 }
