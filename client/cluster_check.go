@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"jeton/client/dnscache"
+	"jeton/client/sleep"
 )
 
 // checkConnections makes t verify the cluster of each new connection, if the Location names a cluster. A company's CA
@@ -88,7 +89,7 @@ func (l *nodeList) checkCluster(ctx context.Context, scheme, address string, sen
 	}
 	req, _ := http.NewRequestWithContext(ctx, http.MethodGet, nodes[i].String()+"/_jeton/login/info", nil) // parseNode has accepted the URL
 	resp, err := send(req)
-	for err == nil && resp.Header[overloadedHeader] != nil && sleep(ctx, retryPause) { // a new connection would add load
+	for err == nil && resp.Header[overloadedHeader] != nil && sleep.For(ctx, retryPause) { // a new connection would add load
 		_ = resp.Body.Close()
 		resp, err = send(req)
 	}

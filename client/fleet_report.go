@@ -14,6 +14,8 @@ import (
 	"reflect"
 	"runtime/debug"
 	"time"
+
+	"jeton/client/sleep"
 )
 
 const (
@@ -170,7 +172,7 @@ func (c *Client) ReportProxy(ctx context.Context, l Login, status func() ProxySt
 		return &proxyReport{Instance: instance, Name: cmp.Or(s.Name, host), About: a, Services: s.Services}
 	}
 	var described description[proxyReport]
-	for ok := true; ok; ok = sleep(ctx, reportPoll) {
+	for ok := true; ok; ok = sleep.For(ctx, reportPoll) {
 		if report := current(); described.due(report) {
 			err := c.sendReport(ctx, l, report, connectTimeout)
 			if refusal := new(Error); err != nil && (!errors.As(err, &refusal) || errors.Is(err, ErrUnavailable)) {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"math/rand/v2"
 	"time"
+
+	"jeton/client/sleep"
 )
 
 const (
@@ -29,4 +31,4 @@ func (b backoff) doubled() backoff { return min(max(2*b, backoff(retryPause)), b
 func (b backoff) extend(timeout time.Duration) time.Duration { return timeout + time.Duration(b) }
 
 // pause waits for a random time, so that the guards do not all return at once.
-func (b backoff) pause(ctx context.Context) { sleep(ctx, retryPause+rand.N(b.extend(1))) }
+func (b backoff) pause(ctx context.Context) { sleep.For(ctx, retryPause+rand.N(b.extend(1))) }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"jeton/client/sleep"
 )
 
 // If its service has an outage time, a Guard keeps the cache of a failed session as its fallback. It migrates the
@@ -18,7 +20,7 @@ const maxMigrationAttempts = 3
 func (g *Guard) migrate(ctx context.Context, s *session) {
 	var callers map[recheckItem]*cachedDecision
 	g.step(func(instant) { callers = g.state.callersToMigrate(s) })
-	for attempts, done := 0, false; ctx.Err() == nil; sleep(ctx, retryPause) {
+	for attempts, done := 0, false; ctx.Err() == nil; sleep.For(ctx, retryPause) {
 		g.prefer(s.node) // a failover may have chosen a node that accepts but cannot lend
 		if !g.migrateCallers(ctx, s, callers) || !g.migrateRequests(ctx, s) {
 			continue

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"jeton/client/sleep"
 )
 
 const (
@@ -128,7 +130,7 @@ func (p *nodePicker) awaitBetter(ctx context.Context, current int) bool {
 		if p.distances[current] == unmeasured {
 			p.interval = max(p.interval, remeasureAfter)
 		}
-		if len(p.order) == 1 || len(rivals) == 0 || !sleep(ctx, p.backoff.extend(p.interval/2)+rand.N(p.backoff.extend(p.interval))) {
+		if len(p.order) == 1 || len(rivals) == 0 || !sleep.For(ctx, p.backoff.extend(p.interval/2)+rand.N(p.backoff.extend(p.interval))) {
 			return false
 		}
 		p.interval = min(2*p.interval, maxProbeInterval)

@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"slices"
 	"time"
+
+	"jeton/client/sleep"
 )
 
 // A silent node may be dead, or only late. A Guard that left a late node would lose its cache, and ask about every
@@ -24,7 +26,7 @@ func (g *Guard) retryShed(ctx context.Context, node *url.URL, message leaseReque
 	for {
 		asked = g.now()
 		r, err = g.exchangeWithCertificate(ctx, node, message)
-		if !isShed(err) || !sleep(ctx, retryPause+rand.N(2*retryPause)) {
+		if !isShed(err) || !sleep.For(ctx, retryPause+rand.N(2*retryPause)) {
 			return r, asked, err
 		}
 	}
@@ -71,7 +73,7 @@ func (g *Guard) awaitReplacement(ctx context.Context, silent *url.URL, timeout t
 			}
 			return g.state.unreachable(fmt.Errorf("jeton: the node %s does not respond, and no other node is ready", silent), now)
 		})
-		if !sleep(ctx, retryPause+rand.N(retryPause)) {
+		if !sleep.For(ctx, retryPause+rand.N(retryPause)) {
 			return
 		}
 	}

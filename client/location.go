@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"jeton/client/dnscache"
+	"jeton/client/sleep"
 )
 
 // A Location says where a cluster is at one moment.
@@ -135,7 +136,7 @@ func (c *Client) Pin(ctx context.Context, read func() error) (context.Context, e
 				return context.WithValue(ctx, pinKey{c.nodes}, after), readErr
 			}
 		}
-		if attempt == pinAttempts || !sleep(ctx, pinPause) {
+		if attempt == pinAttempts || !sleep.For(ctx, pinPause) {
 			return ctx, fmt.Errorf("%w: %w", ErrUnavailable, cmp.Or(err, errRelocated))
 		}
 	}

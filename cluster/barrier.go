@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 )
 
@@ -118,17 +119,8 @@ func (b *barriers) awaitMember(ctx context.Context, id string, index uint64, unt
 		if err == nil {
 			wait = retryMin // the member responds, and waits by itself
 		}
-		sleep(asking, wait)
+		sleep.For(asking, wait)
 		cancel()
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
 	}
 }
 

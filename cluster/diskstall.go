@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"jeton/client/sleep"
 	"jeton/cluster/raftstore"
 	"jeton/internal/slowness"
 )
@@ -129,7 +130,7 @@ func (c *Cluster) DiskStalled() time.Duration {
 // waitForDisk returns when the disk is not stalled, or the cluster is closed.
 func (c *Cluster) waitForDisk() {
 	for c.disk.stalled() > 0 && c.ctx.Err() == nil {
-		sleep(c.ctx, c.timing.Tick)
+		sleep.For(c.ctx, c.timing.Tick)
 	}
 }
 
@@ -202,7 +203,7 @@ type stallTransport struct {
 // would retry and log several times a second.
 func (t stallTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	for t.c.stepDown.withholds(args.Term) && t.c.ctx.Err() == nil {
-		sleep(t.c.ctx, t.c.timing.Tick)
+		sleep.For(t.c.ctx, t.c.timing.Tick)
 	}
 	if t.c.waitForDisk(); t.c.ctx.Err() != nil {
 		return t.c.ctx.Err()
@@ -255,7 +256,7 @@ func (c *Cluster) untilStalled() (context.Context, context.CancelFunc) {
 	go func() {
 		defer cancel()
 		for ctx.Err() == nil && c.disk.stalled() == 0 {
-			sleep(ctx, c.timing.Tick)
+			sleep.For(ctx, c.timing.Tick)
 		}
 	}()
 	return ctx, cancel

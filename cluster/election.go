@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"jeton/client/sleep"
 )
 
 // Raft alone takes two seconds to replace a leader that has died. Each voter waits for a
@@ -63,7 +65,7 @@ func (c *Cluster) replaceLeader() {
 			c.stand()
 			return
 		}
-		sleep(c.ctx, c.timing.Heartbeat/askAgain)
+		sleep.For(c.ctx, c.timing.Heartbeat/askAgain)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 	"jeton/internal/problem"
 	"jeton/internal/slowness"
@@ -89,7 +90,7 @@ func (f *faults) checkCommits() {
 			"large changes fail at that node, so "+checkMTU))
 	}
 	f.replication.Store(lost)
-	sleep(c.ctx, c.timing.Heartbeat)
+	sleep.For(c.ctx, c.timing.Heartbeat)
 }
 
 // waitingVoters watches an uncommitted entry. If the commit index does not move, it returns the voters that lack
@@ -103,7 +104,7 @@ func (f *faults) waitingVoters(term uint64) (voters statuses, blocked bool) {
 			if time.Since(began) >= d {
 				return true
 			}
-			sleep(c.ctx, c.timing.Tick)
+			sleep.For(c.ctx, c.timing.Tick)
 		}
 		return false
 	}

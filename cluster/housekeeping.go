@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"jeton/client/sleep"
 	"jeton/cluster/formation"
 	"jeton/cluster/peer"
 )
@@ -91,7 +92,7 @@ func (c *Cluster) askSeeds() {
 	if len(c.cfg.Hosts) == 0 || c.leaderID() != "" {
 		return
 	}
-	sleep(c.ctx, 2*c.timing.Heartbeat) // an election is no reason to ask
+	sleep.For(c.ctx, 2*c.timing.Heartbeat) // an election is no reason to ask
 	if c.leaderID() != "" {
 		return
 	}
@@ -136,9 +137,9 @@ func (c *Cluster) findOthers() {
 		c.cfg.Others(others)
 	}
 	if len(others) > 0 {
-		sleep(c.ctx, othersGone)
+		sleep.For(c.ctx, othersGone)
 	} else {
-		sleep(c.ctx, findOthersEvery)
+		sleep.For(c.ctx, findOthersEvery)
 	}
 }
 

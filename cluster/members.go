@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 )
 
@@ -105,7 +106,7 @@ func (c *Cluster) Remove(ctx context.Context, id string) error {
 		if confirmed, _ := c.ownRemoval.ask(c.otherVoters()); confirmed {
 			return nil
 		}
-		sleep(ctx, c.timing.Tick)
+		sleep.For(ctx, c.timing.Tick)
 	}
 	if c.ownRemoval.known.Err() != nil && errors.Is(err, peer.ErrOutcomeUnknown) {
 		return nil

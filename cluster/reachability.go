@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 )
 
@@ -204,7 +205,7 @@ func (p *pilot) yield() {
 			"address", p.c.Self().TransportAddress)
 		if err := p.c.transfer(p.ctx, next); err != nil && p.ctx.Err() == nil {
 			p.c.log.Warn("leadership could not be handed over; trying again", "error", err)
-			sleep(p.ctx, p.c.timing.Heartbeat)
+			sleep.For(p.ctx, p.c.timing.Heartbeat)
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 )
 
@@ -39,7 +40,7 @@ func (o *ownRemoval) learn() {
 func (o *ownRemoval) check() {
 	doubtful := func() bool { return o.c.leaderID() == "" || o.c.gone(o.c.cfg.Self.ID) }
 	if doubtful() {
-		sleep(o.c.ctx, o.c.timing.Heartbeat) // an election is no reason to ask
+		sleep.For(o.c.ctx, o.c.timing.Heartbeat) // an election is no reason to ask
 	}
 	if !doubtful() {
 		o.claimed.Store(false)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"jeton/client/sleep"
 	"jeton/cluster/internal/rafterr"
 	"jeton/internal/diskspace"
 )
@@ -67,7 +68,7 @@ func (c *Cluster) takeSnapshots() {
 	c.compact() // an earlier release, or a crash after a snapshot, may have left a long log
 	// A failed snapshot is retried even if it is no longer due, because only a success ends the warning about it.
 	var failure error
-	for pause := time.Duration(0); c.ctx.Err() == nil && (failure != nil || c.waitUntilSnapshotDue()); sleep(c.ctx, pause) {
+	for pause := time.Duration(0); c.ctx.Err() == nil && (failure != nil || c.waitUntilSnapshotDue()); sleep.For(c.ctx, pause) {
 		err := c.snapshot(c.ctx)
 		if err == nil || (c.ctx.Err() == nil && !rafterr.PostponesSnapshot(err.Error())) {
 			failure = err

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 	"jeton/internal/slowness"
 )
@@ -76,7 +77,7 @@ func (s *stepDown) checkMachine() {
 	maps.DeleteFunc(successors, func(_ string, v Status) bool { return v.Fault.Exists() || !suffices(v.Disk) })
 	// A transfer waits for the writes in progress, and so can take longer than an election.
 	s.try(term, reason, successors, disk.Best <= c.timing.Heartbeat)
-	sleep(c.ctx, c.timing.Heartbeat/2)
+	sleep.For(c.ctx, c.timing.Heartbeat/2)
 }
 
 // allowed reports whether this node leads in the term, and may step down.

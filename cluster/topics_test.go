@@ -6,13 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 	"jeton/internal/testing/testkit"
 )
 
 // answerSlowly stands for a request with much work, such as a search of the audit log.
 func answerSlowly(ctx context.Context, _ []byte) ([]byte, error) {
-	sleep(ctx, 2*notAnsweringPatience)
+	sleep.For(ctx, 2*notAnsweringPatience)
 	return nil, ctx.Err()
 }
 

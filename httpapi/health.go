@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"jeton/admin"
+	"jeton/client/sleep"
 	"jeton/internal/clustersettings"
 )
 
@@ -56,7 +57,7 @@ type jetonHealth struct {
 func (s *server) health(ctx context.Context, r *request) (answer, error) {
 	h, err := s.admin.Health(ctx, r.who)
 	for err == nil && !r.healthIsEnough(h) {
-		if s.stopping() || !pause(ctx, healthPollInterval) {
+		if s.stopping() || !sleep.For(ctx, healthPollInterval) {
 			a := r.healthAnswer(h, true)
 			a.status = http.StatusRequestTimeout
 			return a, nil
@@ -68,18 +69,6 @@ func (s *server) health(ctx context.Context, r *request) (answer, error) {
 		h, err = next, nextErr
 	}
 	return r.healthAnswer(h, false), err
-}
-
-// pause reports false when ctx ended first.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
 }
 
 func (r *request) healthAnswer(h admin.Health, timedOut bool) answer {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/cluster"
 	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
@@ -124,7 +125,7 @@ func (n *Node) dropRescue() {
 	}
 	n.background.Go(func() {
 		for n.security.CatchUp(n.ctx) != nil {
-			if pause(n.ctx, time.Second) != nil {
+			if !sleep.For(n.ctx, time.Second) {
 				return
 			}
 		}

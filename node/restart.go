@@ -8,6 +8,7 @@ import (
 	"net"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/integrity"
@@ -61,7 +62,8 @@ func (s *supervisor) continueRestart(ctx context.Context, n *Node, cause error) 
 		n.log.Error("this node cannot start again yet, and keeps trying; check the disk of path.data and the limit of open files", "error", cause)
 	}
 	if r.pausing {
-		err = pause(ctx, r.pause)
+		sleep.For(ctx, r.pause)
+		err = ctx.Err()
 		r.pause = min(2*r.pause, recheckMax)
 	}
 	r.pausing = !r.pausing

@@ -7,6 +7,7 @@ import (
 	"net"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/internal/integrity"
 )
 
@@ -35,7 +36,7 @@ func (n *Node) runStartup(ctx context.Context, how startup, peers net.Listener) 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
-		for pause(ctx, time.Second) == nil {
+		for sleep.For(ctx, time.Second) {
 			if err := n.id.checkOwnDirectory(); err != nil {
 				cancel(err)
 			}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/fsm"
 	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
@@ -82,12 +83,14 @@ func (s *supervisor) start(ctx context.Context) (*Node, error) {
 			err = nil
 		case s.rescue.unsaved() && ctx.Err() == nil && !errors.Is(err, errSuperseded):
 			n.log.Error("this damaged node cannot ask for its repair, and its state is only in memory; trying again", "error", err)
-			err = pause(ctx, joinRetryMax)
+			sleep.For(ctx, joinRetryMax)
+			err = ctx.Err()
 			n.giveWay()
 			s.rescue.try(s.rescue.persist)
 		case localfile.IsFull(err) && n.id != nil && n.id.Phase == phaseMember && n.cluster == nil:
 			n.log.Error("this node starts once its disk has room; see docs/operate/disk.md", "error", err)
-			err = pause(ctx, fullDiskRetry) // the run answers /livez meanwhile
+			sleep.For(ctx, fullDiskRetry) // the run answers /livez meanwhile
+			err = ctx.Err()
 			n.giveWay()
 		case integrity.IsUnreadable(err):
 			err = fmt.Errorf("%w; the disk or its file system is damaged; see %s", err, integrity.Runbook)

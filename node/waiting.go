@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
 	"jeton/internal/integrity"
@@ -248,8 +249,8 @@ func (w *waiter) checkFiles(ctx context.Context) error {
 	if err := errors.Join(w.n.checkIdentity(), raftstore.Recheck(id.path(raftDir), id.ID, w.plan.Promises)); err != nil {
 		return err
 	}
-	if err := pause(ctx, settleTime); err != nil {
-		return err
+	if !sleep.For(ctx, settleTime) {
+		return ctx.Err()
 	}
 	if after, err := os.Stat(id.path(raftLog)); err != nil || !after.ModTime().Equal(before.ModTime()) {
 		return errors.New("another program is still writing " + id.path(raftLog))

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/fanout"
@@ -97,7 +98,7 @@ func (c *Comparer) Installing(index uint64) { c.history.restart(index) }
 // The cluster must have reached fsm.IntegrityLevel.
 func (c *Comparer) Run(ctx context.Context) {
 	// The first entry also replaces the comparisons that a start has replayed from the log.
-	for sleep(ctx, retryPause) && c.propose(ctx) != nil {
+	for sleep.For(ctx, retryPause) && c.propose(ctx) != nil {
 	}
 	for due := time.Now().Add(interval); ctx.Err() == nil; {
 		select {
@@ -178,14 +179,4 @@ func (c *Comparer) Answer(_ context.Context, body []byte) ([]byte, error) {
 		a.Result = &c.results[i]
 	}
 	return json.Marshal(a)
-}
-
-// sleep reports false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 	"jeton/internal/fanout"
 )
@@ -40,7 +41,7 @@ func (c *Comparer) gather(ctx context.Context, index uint64) (members []member) 
 			members[i] = c.memberOf(response, results[response.ID])
 			waits = waits || a.Working && time.Since(began) < workLimit || a.Behind && time.Since(began) < behindLimit
 		}
-		if !waits || !sleep(ctx, askAgainAfter) {
+		if !waits || !sleep.For(ctx, askAgainAfter) {
 			return members
 		}
 	}

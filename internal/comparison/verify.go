@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 )
@@ -42,7 +43,7 @@ func (c *Comparer) Compare(ctx context.Context) (verdicts []Verdict, err error) 
 		differs := slices.ContainsFunc(verdicts, func(v Verdict) bool { return v.Differences != nil })
 		switch {
 		case slices.ContainsFunc(members, func(m member) bool { return m.skipped }):
-			sleep(ctx, askAgainAfter) // this node may not have applied the later comparison yet
+			sleep.For(ctx, askAgainAfter) // this node may not have applied the later comparison yet
 		case differs && differed == nil:
 			differed = verdicts
 		case !differs && hasLeft(differed, members):

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"jeton/client/sleep"
 	"jeton/cluster/internal/raftkey"
 )
 
@@ -51,7 +52,7 @@ func (l *retryLog) StoreLogs(entries []*raft.Log) error {
 			return err
 		}
 		l.retrying(err)
-		sleep(l.ctx, l.interval)
+		sleep.For(l.ctx, l.interval)
 	}
 }
 
@@ -78,13 +79,6 @@ func (s insistentTerm) SetUint64(key []byte, value uint64) error {
 		case s.raft.ifRunning() == nil:
 			s.raft.halt(fmt.Errorf("cannot write to %s: %w; check that its disk is writable and not full", s.dir, err))
 		}
-		sleep(s.ctx, s.interval)
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
+		sleep.For(s.ctx, s.interval)
 	}
 }

@@ -82,7 +82,7 @@ var rules = []rule{
 	commands("tokens", "internal/fleet", "internal/finding", "cmd/internal/cli/identity", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/finding", "internal/diskspace", "internal/memory", "client/dnscache", "internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
+		ours:    []string{"client/sleep", "internal/finding", "internal/diskspace", "internal/memory", "client/dnscache", "internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -96,7 +96,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"internal/diskspace", "internal/finding/gather", "internal/memory", "httpapi/response", "internal/overload", "internal/fleet", "internal/integrity", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
+		ours:    []string{"client/sleep", "internal/diskspace", "internal/finding/gather", "internal/memory", "httpapi/response", "internal/overload", "internal/fleet", "internal/integrity", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -333,7 +333,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster",
-		ours:    []string{"internal/slowness", "internal/diskspace", "client/dnscache", "internal/integrity", "internal/system/longlock", "cluster/peer", "cluster/formation", "cluster/raftstore", "cluster/internal/rafterr", "cluster/internal/raftshim", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
+		ours:    []string{"client/sleep", "internal/slowness", "internal/diskspace", "client/dnscache", "internal/integrity", "internal/system/longlock", "cluster/peer", "cluster/formation", "cluster/raftstore", "cluster/internal/rafterr", "cluster/internal/raftshim", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-autopilot", "golang.org/x/sys"},
 	},
 	{
@@ -353,7 +353,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster/internal/raftshim",
-		ours:    []string{"cluster/raftstore", "cluster/internal/raftkey", "internal/integrity", "internal/system/longlock"},
+		ours:    []string{"client/sleep", "cluster/raftstore", "cluster/internal/raftkey", "internal/integrity", "internal/system/longlock"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/go-hclog"},
 	},
 	{
@@ -366,7 +366,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/comparison",
-		ours: []string{"cluster/peer", "internal/fanout", "fsm", "internal/integrity", "internal/system/localfile"},
+		ours: []string{"client/sleep", "cluster/peer", "internal/fanout", "fsm", "internal/integrity", "internal/system/localfile"},
 	},
 	{
 		pkg:     "cmd/internal/apply",
