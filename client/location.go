@@ -12,6 +12,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"jeton/client/dnscache"
+	"jeton/client/sleep"
 )
 
 // A Location says where a cluster is at one moment.
@@ -33,7 +36,7 @@ var errRelocated = errors.New("the nodes' addresses have just changed")
 type nodeList struct {
 	locate func() (Location, error) // nil if the list never changes
 	ca     *caFile                  // nil unless the Location names the CA file
-	dial   dialFunc                 // of the default transport, without checkConnections
+	dial   dnscache.DialFunc        // of the default transport, without checkConnections
 
 	mu      sync.Mutex // keeps an older Location from replacing a newer Location
 	latest  atomic.Pointer[[]*url.URL]
@@ -133,7 +136,7 @@ func (c *Client) Pin(ctx context.Context, read func() error) (context.Context, e
 				return context.WithValue(ctx, pinKey{c.nodes}, after), readErr
 			}
 		}
-		if attempt == pinAttempts || !sleep(ctx, pinPause) {
+		if attempt == pinAttempts || !sleep.For(ctx, pinPause) {
 			return ctx, fmt.Errorf("%w: %w", ErrUnavailable, cmp.Or(err, errRelocated))
 		}
 	}

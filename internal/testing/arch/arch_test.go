@@ -34,7 +34,7 @@ var rules = []rule{
 	commands("program", "cmd/internal/cli/...", "node"),
 	{
 		pkg:     "cmd/internal/cli",
-		ours:    []string{"internal/memory", "internal/system/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/text/strictjson", "internal/text/spelling", "internal/finding", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
+		ours:    []string{"internal/memory", "client/dnscache", "client", "cmd/internal/cli/paste", "httpapi/response", "internal/text/strictjson", "internal/text/spelling", "internal/finding", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings", "security/account", "security/token"},
 		foreign: []string{"github.com/spf13", "golang.org/x/term"},
 	},
 	{
@@ -56,7 +56,7 @@ var rules = []rule{
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/text/wildcard"),
 	{
 		pkg:     "cmd/internal/cli/identity",
-		ours:    []string{"internal/system/dnscache", "client", "cmd/internal/cli", "cmd/internal/cli/paste", "httpapi/response", "internal/system/localfile", "internal/text/shell", "security/token"},
+		ours:    []string{"client/dnscache", "client", "cmd/internal/cli", "cmd/internal/cli/paste", "httpapi/response", "internal/system/localfile", "internal/text/shell", "security/token"},
 		foreign: []string{"github.com/spf13"},
 	},
 	{
@@ -82,12 +82,12 @@ var rules = []rule{
 	commands("tokens", "internal/fleet", "internal/finding", "cmd/internal/cli/identity", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/finding", "internal/diskspace", "internal/memory", "internal/system/dnscache", "internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
+		ours:    []string{"client/sleep", "internal/finding", "internal/diskspace", "internal/memory", "client/dnscache", "internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
 		pkg:     "node/settings",
-		ours:    []string{"internal/system/dnscache", "internal/text/bytesize", "fsm", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/system/localfile", "internal/text/levenshtein", "internal/oidc", "internal/text/shell", "internal/text/timevalue", "internal/text/yamltext"},
+		ours:    []string{"client/dnscache", "internal/text/bytesize", "fsm", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/system/localfile", "internal/text/levenshtein", "internal/oidc", "internal/text/shell", "internal/text/timevalue", "internal/text/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -96,7 +96,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"internal/diskspace", "internal/finding/gather", "internal/memory", "httpapi/response", "internal/overload", "internal/fleet", "internal/integrity", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
+		ours:    []string{"client/sleep", "internal/diskspace", "internal/finding/gather", "internal/memory", "httpapi/response", "internal/overload", "internal/fleet", "internal/integrity", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -105,7 +105,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"internal/text/timevalue", "internal/diskspace", "internal/memory", "internal/budget", "internal/finding/...", "internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
+		ours: []string{"internal/text/timevalue", "internal/diskspace", "internal/memory", "internal/budget", "internal/finding/...", "internal/text/strictjson", "internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/system/localfile", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
 	},
 	{
 		pkg:  "admin",
@@ -333,7 +333,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster",
-		ours:    []string{"internal/slowness", "internal/diskspace", "internal/system/dnscache", "internal/integrity", "internal/system/longlock", "cluster/peer", "cluster/formation", "cluster/raftstore", "cluster/internal/rafterr", "cluster/internal/raftshim", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
+		ours:    []string{"client/sleep", "internal/slowness", "internal/diskspace", "client/dnscache", "internal/integrity", "internal/system/longlock", "cluster/peer", "cluster/formation", "cluster/raftstore", "cluster/internal/rafterr", "cluster/internal/raftshim", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-autopilot", "golang.org/x/sys"},
 	},
 	{
@@ -353,7 +353,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster/internal/raftshim",
-		ours:    []string{"cluster/raftstore", "cluster/internal/raftkey", "internal/integrity", "internal/system/longlock"},
+		ours:    []string{"client/sleep", "cluster/raftstore", "cluster/internal/raftkey", "internal/integrity", "internal/system/longlock"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/go-hclog"},
 	},
 	{
@@ -366,7 +366,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/comparison",
-		ours: []string{"cluster/peer", "internal/fanout", "fsm", "internal/integrity", "internal/system/localfile"},
+		ours: []string{"client/sleep", "cluster/peer", "internal/fanout", "fsm", "internal/integrity", "internal/system/localfile"},
 	},
 	{
 		pkg:     "cmd/internal/apply",
@@ -420,9 +420,6 @@ var rules = []rule{
 		pkg: "internal/system/connlimit",
 	},
 	{
-		pkg: "internal/system/dnscache",
-	},
-	{
 		pkg:  "cmd/internal/forward",
 		ours: []string{"client", "internal/system/localfile", "internal/system/rawconn", "internal/system/tcpwatch"},
 	},
@@ -439,8 +436,8 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/system/localfile",
-		ours:    []string{"internal/text/shell"},
-		foreign: []string{"github.com/fsnotify/fsnotify", "golang.org/x/sys"},
+		ours:    []string{"client/busyfile", "client/tokentext", "internal/text/shell"},
+		foreign: []string{"github.com/fsnotify/fsnotify", "golang.org/x/sys", "golang.org/x/text/encoding/unicode", "golang.org/x/text/transform"},
 	},
 	{
 		pkg:  "internal/budget",
@@ -528,6 +525,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/system/machine",
+		ours:    []string{"client/dnscache"},
 		foreign: []string{"golang.org/x/sys"},
 	},
 	{
