@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/system/machine"
 	"jeton/internal/testing/servicetest"
 	"jeton/security"
 	"jeton/security/rolefile"
@@ -51,11 +52,11 @@ func (w *world) node() *node {
 	n.must(err)
 	_, err = userfile.Add(dir, "operator", hash, []string{"superuser"})
 	n.must(err)
-	files := tokenfile.Open(filepath.Join(dir, "service_tokens"), n.Logger)
+	files := tokenfile.OpenOn(machine.Machine{}, filepath.Join(dir, "service_tokens"), n.Logger)
 	w.T.Cleanup(files.Close)
-	fileUsers := userfile.Open(dir, n.Logger)
+	fileUsers := userfile.OpenOn(machine.Machine{}, dir, dir, n.Logger)
 	w.T.Cleanup(fileUsers.Close)
-	fileRoles := rolefile.Open(filepath.Join(dir, "roles.yml"), n.Logger)
+	fileRoles := rolefile.OpenOn(machine.Machine{}, filepath.Join(dir, "roles.yml"), n.Logger)
 	w.T.Cleanup(fileRoles.Close)
 	s, err := security.New(security.Config{
 		Auditor:         n.Audited,

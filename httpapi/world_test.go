@@ -20,6 +20,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/comparison"
 	"jeton/internal/freshness"
+	"jeton/internal/system/machine"
 	"jeton/security"
 	"jeton/security/rolefile"
 	"jeton/security/token"
@@ -210,9 +211,9 @@ var node0 = sync.OnceValue(func() (files struct {
 }) {
 	const dir = "testdata/node0"
 	log := slog.New(slog.DiscardHandler)
-	files.tokens = tokenfile.Open(filepath.Join(dir, "service_tokens"), log)
-	files.users = userfile.Open(dir, log)
-	files.roles = rolefile.Open(filepath.Join(dir, "roles.yml"), log)
+	files.tokens = tokenfile.OpenOn(machine.Machine{}, filepath.Join(dir, "service_tokens"), log)
+	files.users = userfile.OpenOn(machine.Machine{}, dir, dir, log)
+	files.roles = rolefile.OpenOn(machine.Machine{}, filepath.Join(dir, "roles.yml"), log)
 	return files
 })
 

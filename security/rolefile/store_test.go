@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/system/machine"
 	"jeton/internal/testing/testkit"
 	"jeton/security/rolefile"
 )
@@ -22,7 +23,7 @@ const limit = 5 * time.Second
 func open(t *testing.T, path string) (*rolefile.Store, *testkit.Log) {
 	t.Helper()
 	log := &testkit.Log{}
-	store := rolefile.Open(path, slog.New(slog.NewTextHandler(log, nil)))
+	store := rolefile.OpenOn(machine.Machine{}, path, slog.New(slog.NewTextHandler(log, nil)))
 	t.Cleanup(store.Close)
 	return store, log
 }

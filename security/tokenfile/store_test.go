@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/system/machine"
 	"jeton/internal/testing/testkit"
 	"jeton/security/tokenfile"
 )
@@ -18,7 +19,7 @@ const limit = 5 * time.Second
 func open(t *testing.T, path string) (*tokenfile.Store, *testkit.Log) {
 	t.Helper()
 	log := &testkit.Log{}
-	store := tokenfile.Open(path, slog.New(slog.NewTextHandler(log, nil)))
+	store := tokenfile.OpenOn(machine.Machine{}, path, slog.New(slog.NewTextHandler(log, nil)))
 	t.Cleanup(store.Close)
 	return store, log
 }

@@ -65,13 +65,10 @@ type Store struct{ *latest }
 
 type latest = localfile.Latest[Tokens]
 
-// Open reads the file and reloads it within 5 s of a change. The file and its directory
-// need not exist. If the file exists but cannot be read, Open logs that and keeps the
+// OpenOn reads the file and reloads it within 5 s of a change. The file and its directory
+// need not exist. If the file exists but cannot be read, it logs that and keeps the
 // previous tokens, at first none: an unreadable file must not prevent a node from
 // starting.
-func Open(path string, log *slog.Logger) *Store { return OpenOn(machine.Machine{}, path, log) }
-
-// OpenOn is Open on a given machine.
 func OpenOn(on machine.Machine, path string, log *slog.Logger) *Store {
 	parse := func(data []byte) (*Tokens, localfile.InvalidLines) {
 		var invalid localfile.InvalidLines

@@ -18,14 +18,9 @@ import (
 // the node's keys and its copy of the cluster's state.
 const RecoveryFile = "recovery_users"
 
-// OpenWithRecovery is Open for a node. The store also has the users of RecoveryFile in
+// OpenOn follows the user files in configDir. The store also has the users of RecoveryFile in
 // dataDir. It first deletes that file, so that a user of a killed command does not survive a
 // restart, or return with a copy of the directory.
-func OpenWithRecovery(configDir, dataDir string, log *slog.Logger) *Store {
-	return OpenOn(machine.Machine{}, configDir, dataDir, log)
-}
-
-// OpenOn is OpenWithRecovery on a given machine.
 func OpenOn(on machine.Machine, configDir, dataDir string, log *slog.Logger) *Store {
 	s := open(on, configDir, log)
 	path := filepath.Join(dataDir, RecoveryFile)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/system/machine"
 	"jeton/internal/testing/testkit"
 	"jeton/security/userfile"
 )
@@ -98,7 +99,7 @@ func TestANameThatGrantsNothingIsReported(t *testing.T) {
 func TestARecoveryUserIsASuperuserUntilItIsDeletedOrTheNodeRestarts(t *testing.T) {
 	data := t.TempDir()
 	done(t)(userfile.AddRecovery(data, "left-over", hashA))
-	store := userfile.OpenWithRecovery(t.TempDir(), data, slog.New(slog.DiscardHandler))
+	store := userfile.OpenOn(machine.Machine{}, t.TempDir(), data, slog.New(slog.DiscardHandler))
 	t.Cleanup(store.Close)
 	expectNames(t, store.Current())
 

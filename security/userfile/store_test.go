@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/system/machine"
 	"jeton/internal/testing/testkit"
 	"jeton/security/userfile"
 )
@@ -19,7 +20,7 @@ const limit = 5 * time.Second
 func open(t *testing.T, dir string) (*userfile.Store, *testkit.Log) {
 	t.Helper()
 	log := &testkit.Log{}
-	store := userfile.Open(dir, slog.New(slog.NewTextHandler(log, nil)))
+	store := userfile.OpenOn(machine.Machine{}, dir, dir, slog.New(slog.NewTextHandler(log, nil)))
 	t.Cleanup(store.Close)
 	return store, log
 }

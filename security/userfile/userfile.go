@@ -88,12 +88,10 @@ type Store struct {
 	commentLike map[string]bool
 }
 
-// Open reads the files in the config directory and reloads them within 5 s of a change.
-// The files and the directory need not exist. If a file exists but cannot be read, Open
+// open reads the files in the config directory and reloads them within 5 s of a change.
+// The files and the directory need not exist. If a file exists but cannot be read, it
 // logs that and keeps its previous content, at first none: an unreadable file must not
 // prevent a node from starting.
-func Open(dir string, log *slog.Logger) *Store { return open(machine.Machine{}, dir, log) }
-
 func open(on machine.Machine, dir string, log *slog.Logger) *Store {
 	s := &Store{machine: on, log: log, dir: dir, commentLike: map[string]bool{}}
 	s.current.Store(&Users{})
@@ -163,7 +161,7 @@ func (s *Store) Current() *Users { return s.current.Load() }
 
 // Unreadable returns those of RolesFile and UsersFile whose last read failed.
 func (s *Store) Unreadable() (files []string) {
-	for i, file := range []string{RolesFile, UsersFile} { // in the order in which Open follows them
+	for i, file := range []string{RolesFile, UsersFile} { // in the order in which open follows them
 		if s.followers[i].Unreadable() {
 			files = append(files, file)
 		}
