@@ -24,7 +24,9 @@ for directory in . client; do
 	sed "s|^|$module |" "$work/changes" >>"$work/report"
 done
 
-if grep -E '^jeton/client |^jeton - .*(node/settings|\./node\.(\(\*)?(Start|Options|Node)\b)' "$work/report"; then
+# The packages below client/ are exported only for the server.
+if grep -v -e '^jeton/client - \./' -e '^jeton/client - package jeton/client/' "$work/report" |
+	grep -E '^jeton/client |^jeton - .*(node/settings|\./node\.(\(\*)?(Start|Options|Node)\b)'; then
 	echo "These changes break programs that were written for $since. Keep the old names; see Two promises in CONTRIBUTING.md."
 	exit 1
 fi
