@@ -24,7 +24,7 @@ type BudgetUsage struct {
 	Warnings []string         `json:"warnings,omitempty"` // from 80 % of a limit
 
 	// LargestLoginAccount has the most of the Logins, namely LargestLoginBytes. It is empty if there are no logins,
-	// if the caller may not see that account, or if the node runs 0.8.0 or earlier.
+	// or if the caller may not see that account.
 	LargestLoginAccount string `json:"largest_login_account,omitempty"`
 	LargestLoginBytes   int64  `json:"largest_login_account_in_bytes,omitempty"`
 }

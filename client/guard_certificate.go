@@ -19,9 +19,8 @@ import (
 const replaceEvery = 10 * time.Minute
 
 var (
-	errNoAutoTLS      = errors.New("jeton: the guard requests no certificate: set GuardOptions.AutoTLS")
-	errNoCertificate  = errors.New("jeton: the guard has no valid certificate")
-	errNodeCannotSign = errors.New("the node runs a release without automatic TLS: upgrade all nodes")
+	errNoAutoTLS     = errors.New("jeton: the guard requests no certificate: set GuardOptions.AutoTLS")
+	errNoCertificate = errors.New("jeton: the guard has no valid certificate")
 )
 
 // GetCertificate returns the certificate of a Guard with [GuardOptions].AutoTLS. It is for a [tls.Config]:
@@ -88,7 +87,7 @@ func (c *certificateState) received(r *certificateResponse, now instant) (e effe
 func (c *certificateState) apply(r *certificateResponse, now instant) error {
 	switch {
 	case r == nil:
-		return errNodeCannotSign
+		return errors.New("the response ignores the request for a certificate: check that the address is that of a node")
 	case r.Refusal != "":
 		return errors.New(r.Refusal)
 	case r.DER != nil:

@@ -17,8 +17,7 @@ type Decision struct {
 	Account   string `json:"account"`
 	TokenName string `json:"token_name"`
 	Rule      string `json:"rule"` // that has admitted the request
-	// Reason says why the request was refused or aborted, or would be in mode enforce. It is empty if the node
-	// runs an older release.
+	// Reason says why the request was refused or aborted, or would be in mode enforce.
 	Reason string `json:"reason"`
 	// Fingerprint tells unknown credentials apart. Claimed is the ACCOUNT/TOKEN that such a value names, which
 	// proves nothing.
@@ -55,7 +54,7 @@ func requestIDOf(err error) string {
 // readCheck takes what a node's response to a check says.
 func (d *Decision) readCheck(response http.Header) {
 	if d != nil {
-		_ = json.Unmarshal([]byte(response.Get(decisionHeader)), d) // an older release sends none
+		_ = json.Unmarshal([]byte(response.Get(decisionHeader)), d) // a check without a valid ticket gets none
 		d.RequestID = cmp.Or(response.Get(requestIDHeader), d.RequestID)
 	}
 }

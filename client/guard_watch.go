@@ -28,12 +28,11 @@ type openRequest struct {
 	// which says that the path has not decided.
 	rerouted, anyPath bool
 	// tokenHeader is the service's token_header, or "".
-	tokenHeader  string
-	key          credentialKey
-	basis        string
-	unverifiable bool
-	identity     identityValues // for the handler
-	writer       abortableWriter
+	tokenHeader string
+	key         credentialKey
+	basis       string
+	identity    identityValues // for the handler
+	writer      abortableWriter
 
 	decision     *cachedDecision
 	confirmed    time.Duration   // when a node last vouched for it
@@ -136,7 +135,7 @@ func (st *guardState) review(now instant) reviewResult {
 	}
 	r := reviewResult{due: map[recheckItem][]*openRequest{}, session: s, timeout: exchangeTimeout}
 	for o := range st.open {
-		if lease && o.basis == "" && !o.unverifiable && s.terms.passesAnybody(o) {
+		if lease && o.basis == "" && s.terms.passesAnybody(o) {
 			o.decision = s.public // the terms alone admit it
 		}
 		d := o.decision
@@ -155,7 +154,7 @@ func (st *guardState) review(now instant) reviewResult {
 			st.remove(o)
 			st.counts.Dropped++
 			r.expired = append(r.expired, o)
-		case !o.unverifiable && (age >= watchEvery || withdrawn):
+		case age >= watchEvery || withdrawn:
 			item := o.recheckItem()
 			r.due[item], r.timeout = append(r.due[item], o), min(r.timeout, left)
 		}
@@ -171,7 +170,7 @@ func (st *guardState) fallbackCover(o *openRequest, now instant) time.Duration {
 	}
 	if o.decision.session == f {
 		o.fallbackLoan = o.decision
-	} else if o.basis == "" && !o.unverifiable && f.terms.passesAnybody(o) {
+	} else if o.basis == "" && f.terms.passesAnybody(o) {
 		o.fallbackLoan = f.public
 	} else if d := f.byCredential[o.key]; d != nil && d.Basis == o.basis && f.admits(d, o) {
 		o.fallbackLoan = d // a node has admitted the request without a loan, or its loan was replaced

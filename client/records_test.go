@@ -13,10 +13,9 @@ func TestAnUpdateSaysWhenItHadNoCondition(t *testing.T) {
 		config, conditionalPut http.HandlerFunc
 		unconditional          bool
 	}{
-		"a current cluster":       {config, put, false},
-		"a caller without ETags":  {respond(403, ""), put, true},
-		"an older member":         {config, respond(409, ""), true},
-		"an older node for a PUT": {config, respond(400, `{"error":{"reason":"request contains unrecognized parameter: [if_match]"}}`), true},
+		"a current cluster":      {config, put, false},
+		"a caller without ETags": {respond(403, ""), put, true},
+		"a node without TLS":     {respond(500, ""), put, true},
 	} {
 		c := connect(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 			switch {

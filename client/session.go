@@ -8,12 +8,19 @@ import (
 // LoginInfo says whether people can sign in, and at which cluster.
 type LoginInfo struct {
 	ClusterUUID string `json:"cluster_uuid"`
-	Available   bool   `json:"available"` // false until all nodes run a release that has sign-ins
+	Available   bool   `json:"available"` // true unless the node says otherwise
 }
 
 // LoginInfo needs no credentials, so a program can recognize the cluster before it sends a session.
 func (c *Client) LoginInfo(ctx context.Context) (LoginInfo, error) {
-	return fetch[LoginInfo](ctx, c, http.MethodGet, "/_jeton/login/info", nil)
+	info, err := fetch[struct {
+		ClusterUUID string `json:"cluster_uuid"`
+		Available   *bool  `json:"available"` // a later release may omit it
+	}](ctx, c, http.MethodGet, "/_jeton/login/info", nil)
+	if err != nil {
+		return LoginInfo{}, err
+	}
+	return LoginInfo{ClusterUUID: info.ClusterUUID, Available: info.Available == nil || *info.Available}, nil
 }
 
 // Session is a person's sign-in for the command line.

@@ -294,7 +294,7 @@ type TokenFilter struct {
 }
 
 // FindTokens lists the tokens that a filter selects, without those in the nodes' files. It fills in the report's
-// UsesMissingFrom and Incomplete. Nodes up to 0.7.0 refuse Match, ExpiresWithin and OrAtRisk.
+// UsesMissingFrom and Incomplete.
 func (c *Client) FindTokens(ctx context.Context, f TokenFilter, report *TokenReport) iter.Seq2[Token, error] {
 	return c.tokensOfAllAccounts(ctx, f.query(), members{"uses_missing_from": &report.UsesMissingFrom, "incomplete": &report.Incomplete})
 }

@@ -19,7 +19,7 @@ func (c *Client) AllTrusts(ctx context.Context, unusedFor time.Duration) iter.Se
 }
 
 // RefreshIssuer has the leader fetch an issuer's keys now, and returns once no node accepts a withdrawn key.
-// It fails if the fetch does. A node of an earlier release does not wait, and [Issuer.Keys] shows the result later.
+// It fails if the fetch does.
 func (c *Client) RefreshIssuer(ctx context.Context, name string) error {
 	path, err := IssuerKind.path(name)
 	if err != nil {
