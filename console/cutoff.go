@@ -15,9 +15,7 @@ func (c *console) cutOff(r *request, kind *resource.Kind, name string, settings 
 		return nil, nil
 	}
 	rehearsal, err := c.Security.Rehearse(r.Context(), r.who)
-	if as[*security.UpgradeError](err) != nil { // such a cluster has no services
-		return nil, nil
-	} else if err != nil {
+	if err != nil {
 		return nil, err
 	}
 	var v security.Verdict

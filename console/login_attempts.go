@@ -25,19 +25,18 @@ const (
 // The cookies are Lax, because a Strict cookie is not sent to the redirect address. Their prefix keeps
 // other hosts of the domain from setting one, which would sign the browser in as somebody else.
 type attempts struct {
-	w      http.ResponseWriter
-	secure bool
-	// latest names a copy of the newest cookie. Nodes of earlier releases read only that one.
-	latest  string
+	w       http.ResponseWriter
+	secure  bool
+	prefix  string         // of the cookies' names
 	cookies []*http.Cookie // the oldest first, as browsers send them
 }
 
 func attemptsOf(w http.ResponseWriter, r *http.Request, issuer string) attempts {
-	a := attempts{w: w, secure: strings.HasPrefix(issuer, "https:"), latest: "jeton_login"}
+	a := attempts{w: w, secure: strings.HasPrefix(issuer, "https:"), prefix: "jeton_login"}
 	if a.secure {
-		a.latest = "__Host-" + a.latest
+		a.prefix = "__Host-" + a.prefix
 	}
-	a.cookies = slices.DeleteFunc(r.Cookies(), func(c *http.Cookie) bool { return !strings.HasPrefix(c.Name, a.latest) })
+	a.cookies = slices.DeleteFunc(r.Cookies(), func(c *http.Cookie) bool { return !strings.HasPrefix(c.Name, a.prefix) })
 	return a
 }
 
@@ -54,15 +53,11 @@ func (a attempts) set(name, value string) {
 func (a attempts) add(value string) {
 	count, size := 1, len(value)
 	for _, c := range slices.Backward(a.cookies) {
-		if c.Name == a.latest {
-			continue
-		}
 		if count, size = count+1, size+len(c.Value); count > maxAttempts || size > maxAttemptBytes {
 			a.set(c.Name, "")
 		}
 	}
-	a.set(a.latest+"_"+rand.Text()[:8], value)
-	a.set(a.latest, value)
+	a.set(a.prefix+"_"+rand.Text()[:8], value)
 }
 
 // find returns the attempt to which the provider responds. Without one it returns the newest, which
@@ -73,9 +68,7 @@ func (a attempts) find(response url.Values) (value string) {
 		if (oidc.Attempt{Secret: token.SecretFrom(saved.Get("secret"))}).Matches(response) {
 			return c.Value
 		}
-		if c.Name == a.latest {
-			value = c.Value
-		}
+		value = c.Value
 	}
 	return value
 }

@@ -74,10 +74,10 @@ func TestEachProblemHasOneFindingThatNamesIt(t *testing.T) {
 		want  []string
 	}{
 		{"a read replica is unhealthy and late",
-			Facts{Problems: problem.FromHealth("", []string{"far has been late for 12s, recently by up to 1s: it is overloaded"}, map[string]string{"far": "unwell"})},
+			Facts{Problems: []problem.Problem{problem.Late.At("far", "", ""), problem.Unhealthy.At("far", "", "")}},
 			[]string{"critical: far is unhealthy", "warning: far has been late for some time"}},
 		{"there is no leader",
-			Facts{Problems: problem.FromHealth("this node cannot reach a leader. a is unreachable: it is down. the clock of c is ahead; use NTP", nil, map[string]string{"a": "silent", "b": "silent"})},
+			Facts{Problems: []problem.Problem{problem.NoLeader.New("", ""), problem.Unreachable.At("a", "", ""), problem.ClockWrong.At("c", "", ""), problem.Unreachable.At("b", "", "")}},
 			[]string{"critical: the cluster has no leader", "critical: a is unreachable", "critical: b is unreachable", "warning: the clock of c is wrong"}},
 		{"a dead node is being removed",
 			Facts{Problems: []problem.Problem{problem.Leaving.At("a", "", "")}, Guards: service.Guards{MissingNodes: []string{"a"}}},
@@ -88,9 +88,6 @@ func TestEachProblemHasOneFindingThatNamesIt(t *testing.T) {
 		{"nodes and guards outlast the loss of the leader",
 			Facts{Problems: []problem.Problem{problem.NoLeader.New("", "")}, Guards: service.Guards{Outages: []service.Outage{{Service: name, NodeUntil: 1, GuardUntil: 1}}}},
 			[]string{"critical: the cluster has no leader"}},
-		{"a node of an earlier release has counted refusals",
-			Facts{Calls: service.Summary{Services: []service.Traffic{{Service: name, Refused: 1, LastSeen: now.UnixMilli()}}}},
-			[]string{"warning: shop/orders has refused calls"}},
 		{"no finding of the fleet names the service",
 			Facts{Services: []Service{ServiceOf(name, service.Service{})}, Fleet: fleet.List{Instances: []fleet.Instance{{Kind: fleet.Guard, Service: name, LastGuard: true}}}},
 			[]string{"critical: guards are lost or fail"}},

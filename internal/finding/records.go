@@ -70,7 +70,7 @@ func (a *assessment) checkBudgets() {
 	if a.UnenforcedBudget > 0 {
 		a.add(Finding{Code: "budgets_unenforced", Severity: Warning, Title: "budgets are not enforced",
 			Cause:  "budgets only warn in this upgraded cluster, so one team can exhaust the memory of all nodes",
-			Remedy: "once all nodes are upgraded, enforce them with", Command: a.Command("jeton settings set", "", "namespace.budget="+bytesize.Text(a.UnenforcedBudget))})
+			Remedy: "enforce them with", Command: a.Command("jeton settings set", "", "namespace.budget="+bytesize.Text(a.UnenforcedBudget))})
 	}
 }
 

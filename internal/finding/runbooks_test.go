@@ -160,7 +160,6 @@ func fleetTroubles(now time.Time) (all []Facts) {
 	}
 	add(nil, crowd...)
 	return append(all,
-		Facts{Fleet: fleet.List{Findings: []fleet.Finding{{Text: "a sentence of an earlier release"}}}},
 		Facts{Fleet: fleet.List{Truncated: []string{"shop"}, Unreached: []fleet.Unreached{{Service: orders}}}},
 		Facts{Guards: service.Guards{Guards: []service.Guard{{Service: orders}, {Service: orders, SuspendedUntil: 1}}}},
 		Facts{Guards: service.Guards{Outages: []service.Outage{{Service: orders, NoEffect: true, Length: 1}}}},

@@ -29,9 +29,9 @@ type Tokens struct {
 	ExpiringSoon  int           `json:"expiring_soon"`
 	Unused        int           `json:"unused"`
 	Imported      int           `json:"imported"`
-	// Expiring counts the tokens that expire within ListedBeforeExpiry. Earlier releases do not send it.
+	// Expiring counts the tokens that expire within ListedBeforeExpiry.
 	Expiring int `json:"expiring_within_30_days,omitempty"`
-	// Leftovers has the deleted accounts that still have tokens. Earlier releases do not send it.
+	// Leftovers has the deleted accounts that still have tokens.
 	Leftovers Sample[Leftover] `json:"leftovers,omitzero"`
 }
 

@@ -22,7 +22,7 @@ func (s Listing) WhyNotForget(i Instance, now time.Time) string {
 	case i.Kind == Proxy:
 		return "a lost proxy causes no warning, and leaves the list within an hour, so there is nothing to declare"
 	case i.Kind == Guard && s.MissingNodes != nil:
-		return "the guard may be in contact with a node that is unreachable, or that runs an earlier release: first start, upgrade or remove " + strings.Join(s.MissingNodes, ", ")
+		return "the guard may be in contact with a node that is unreachable: first start or remove " + strings.Join(s.MissingNodes, ", ")
 	}
 	return ""
 }

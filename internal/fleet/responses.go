@@ -25,7 +25,7 @@ type List struct {
 
 	// Package client lacks the following fields.
 
-	// Unreached is separate from Findings, because the commands of release 0.7.0 show those as critical.
+	// Unreached is separate from Findings, which are critical unless they are notes. Nobody has verified these claims.
 	Unreached []Unreached `json:"unreached,omitempty"`
 }
 
@@ -83,7 +83,7 @@ type Finding struct {
 
 	// Package client lacks the following fields.
 
-	Code    string `json:"code,omitempty"` // a node of an earlier release sends neither the code nor the parts of Text
+	Code    string `json:"code,omitempty"`
 	Title   string `json:"title,omitempty"`
 	Service string `json:"service,omitempty"` // whose guards it is about
 	// The parts of Text. Dismissal says how to end the finding without a repair.

@@ -139,7 +139,4 @@ var (
 	FileUnreadable  = Kind{"file_unreadable", Warning, "NODE cannot read one of its files"}
 	FilesPartial    = Kind{"files_partial", Notice, "only some nodes have a file entry"}
 	FilesUncompared = Kind{"files_uncompared", Notice, "the comparison of the nodes' files is incomplete"}
-
-	// Other is for a sentence of an earlier release that FromSentence does not recognize.
-	Other = Kind{"other", Warning, "a node reports a problem"}
 )
