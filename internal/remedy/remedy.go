@@ -10,8 +10,8 @@ import (
 // String returns the command for copying into a shell.
 func (c Command) String() string { return shell.CommandWithFlags(c.Command, c.Flags, c.Operands...) }
 
-// Spelled returns the command as the manual writes it. Nodes send the earlier spellings, because the jeton
-// command of an earlier release prints them for its user.
+// Spelled returns the command as the manual writes it. The API has an account and a name as two operands,
+// and nodes of 0.9.0 send "jeton node ca". The jeton command refuses both spellings.
 func Spelled(c Command) Command {
 	if len(c.Operands) == 2 && (strings.HasPrefix(c.Command, "jeton token ") || strings.HasPrefix(c.Command, "jeton trust ")) {
 		c.Operands = []string{c.Operands[0] + "/" + c.Operands[1]}

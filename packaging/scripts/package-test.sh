@@ -71,8 +71,8 @@ call='curl -fsS -H "Authorization: Bearer $(cat /etc/shop/web.token)" http://127
 guard_and_timer() {
 	check "a service and its caller get renewable tokens" "$admin"'; set -e; mkdir -p /etc/jeton-guard/shop /etc/shop
 		echo "{accounts: {shop/orders: {}, shop/web: {}}, services: {shop/orders: {allow: {web: {accounts: [shop/web]}}}}}" | jeton apply -f - --yes
-		jeton token create shop/orders guard --expires 40s --renewable --output-file '$delivered'
-		jeton token create shop/web host --expires 40s --renewable --output-file /etc/shop/web.token
+		jeton token create shop/orders/guard --expires 40s --renewable --output-file '$delivered'
+		jeton token create shop/web/host --expires 40s --renewable --output-file /etc/shop/web.token
 		chown nobody /etc/shop/web.token; cp /etc/shop/web.token /root/web.first'
 	check "the guard starts" 'printf "JETON_URL=http://127.0.0.1:9200\nGUARD_OPTIONS=--listen 8000 --upstream http://127.0.0.1:9200\n" >/etc/jeton-guard/shop/orders.conf
 		systemctl enable --now '$guard
@@ -82,7 +82,7 @@ guard_and_timer() {
 	check "the timer's service renews the caller's" "systemctl start $renewal.service && ! cmp -s /root/web.first /etc/shop/web.token"
 	check "the file keeps its owner, and works" '[ "$(stat -c "%a %U" /etc/shop/web.token)" = "600 nobody" ] && '"$call"
 	check "a restart keeps the renewed copy" "systemctl restart $guard && sleep 1 && $call && ! cmp -s $delivered $copy"
-	check "a new token is delivered" "$admin; rm $delivered; jeton token rotate shop/orders guard --grace 0 --expires 1d --output-file $delivered"
+	check "a new token is delivered" "$admin; rm $delivered; jeton token rotate shop/orders/guard --grace 0 --expires 1d --output-file $delivered"
 	check "a restart takes it" "systemctl restart $guard && sleep 1 && cmp -s $delivered $copy && $call"
 	check "the guard survives a reload" "pid=\$(systemctl show -p MainPID --value $guard); systemctl reload $guard && sleep 1 && kill -0 \$pid"
 }

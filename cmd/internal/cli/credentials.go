@@ -60,9 +60,9 @@ func (f *ClientFlags) RegisterAddress(flags *pflag.FlagSet) {
 	flags.StringVar(&f.caCert, "cacert", "", "`file` with the CA certificates to trust instead of the system's (JETON_CACERT)")
 }
 
-// RegisterNodeURL adds a second name for --url, for a command that has a --url of its own.
+// RegisterNodeURL adds a second name for --url, for a command in which --url would be ambiguous.
 func (f *ClientFlags) RegisterNodeURL(flags *pflag.FlagSet) {
-	flags.StringVar(&f.url, "node-url", "", "`URL` of any node; in this command, --url means --service-url (JETON_URL)")
+	flags.StringVar(&f.url, "node-url", "", "`URL` of any node; this command refuses --url (JETON_URL)")
 	f.addresses = append(f.addresses, flags.Lookup("node-url"))
 }
 

@@ -30,14 +30,17 @@ var synonyms = map[string]string{
 
 // insteadOf has advice for the missing commands and flags that a synonym cannot explain.
 var insteadOf = map[string]string{
-	"guard --public": "a guard gets its public paths from the cluster, so use 'jeton service update --public'",
-	"guard --rule":   "a guard gets its rules from the cluster, so use 'jeton service update --rule'",
-	"jeton join":     joinAdvice,
-	"node join":      joinAdvice,
-	"settings unset": "to restore a default, give no value, as in 'jeton settings set NAME='",
-	"settings reset": "to restore a default, give no value, as in 'jeton settings set NAME='",
-	"service rename": "a name cannot change, so create a service with the new name, move its guards and callers, and delete the old service",
-	"users create":   "for a user of the whole cluster, use 'jeton user create', and for a user of this node alone, 'jeton users useradd'",
+	"guard --public":    "a guard gets its public paths from the cluster, so use 'jeton service update --public'",
+	"guard --rule":      "a guard gets its rules from the cluster, so use 'jeton service update --rule'",
+	"gateway --service": "give the service's URL as --upstream, or the names of services as --services",
+	"renew --file":      "give the file as --token-file",
+	"node ca":           "to print the CA's certificate, use 'jeton ca cert'",
+	"jeton join":        joinAdvice,
+	"node join":         joinAdvice,
+	"settings unset":    "to restore a default, give no value, as in 'jeton settings set NAME='",
+	"settings reset":    "to restore a default, give no value, as in 'jeton settings set NAME='",
+	"service rename":    "a name cannot change, so create a service with the new name, move its guards and callers, and delete the old service",
+	"users create":      "for a user of the whole cluster, use 'jeton user create', and for a user of this node alone, 'jeton users useradd'",
 }
 
 const joinAdvice = "to join a node, get a token with 'jeton node join-token', and run 'jeton start --join TOKEN' on the new machine"

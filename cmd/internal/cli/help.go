@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"errors"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -90,12 +89,4 @@ func init() {
 	cobra.EnableCommandSorting = false // the most used commands come first
 	cobra.AddTemplateFunc("flagUsages", FlagUsages)
 	cobra.AddTemplateFunc("legend", legend)
-}
-
-// KeepSpelling lets a flag also be given by the name that it had in an earlier release. The help leaves that out.
-func KeepSpelling(flags *pflag.FlagSet, earlier, name string) {
-	flags.Func(earlier, "the earlier name of --"+name, func(value string) error {
-		return errors.Unwrap(flags.Set(name, value)) // pflag adds the name that was given
-	})
-	flags.Lookup(earlier).Hidden = true
 }

@@ -37,8 +37,14 @@ func SplitName(args []string) []string {
 	return args
 }
 
-// Named lets a command that works with an account and a name take both as one argument, as Jeton prints them.
+// Named makes a command take one argument, ACCOUNT/NAME. The command's Args and RunE get it split in two.
 func Named(cmd *cobra.Command) *cobra.Command {
+	cmd.Args = cobra.MatchAll(cobra.MaximumNArgs(1), NamedOrApart(cmd).Args)
+	return cmd
+}
+
+// NamedOrApart is Named for a command that also takes ACCOUNT and NAME as two arguments.
+func NamedOrApart(cmd *cobra.Command) *cobra.Command {
 	check, run := cmd.Args, cmd.RunE
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 1 && len(SplitName(args[:1])) == 2 { // the first argument is the whole name

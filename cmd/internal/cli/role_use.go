@@ -25,13 +25,8 @@ func (p *Program) WarnMissingRoles(ctx context.Context, c *Client, names []strin
 		if name == "viewer" || name == "editor" {
 			p.Notef("warning: the built-in role %s comes from Elasticsearch, and gives no access to Jeton's commands or console; for that, see 'jeton role create --help'", name)
 		}
-		if slices.Contains(known, name) {
+		if unlisted != nil || slices.Contains(known, name) {
 			continue
-		}
-		if unlisted != nil { // a node of an earlier release has no such list
-			if _, err := c.Role(ctx, name); !IsMissing(err) {
-				continue
-			}
 		}
 		if slices.Contains(account.ClusterPrivileges(), name) {
 			p.Notef("warning: role %s does not exist; that is a privilege, and 'jeton role create --help' shows how to put it into a role", name)

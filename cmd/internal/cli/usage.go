@@ -60,6 +60,9 @@ func missingArgument(cmd *cobra.Command) string {
 	return "the argument " + name + " is missing" + cmp.Or(legend(cmd), ": give it after '"+cmd.CommandPath()+"'")
 }
 
+// accountAndName matches the usage line of a command that is Named.
+var accountAndName = regexp.MustCompile(`ACCOUNT\[?/NAME`)
+
 // extraArgument explains the first argument after the limit of a command.
 func (p *Program) extraArgument(cmd *cobra.Command, limit int) string {
 	args := cmd.Flags().Args()
@@ -75,8 +78,11 @@ func (p *Program) extraArgument(cmd *cobra.Command, limit int) string {
 		message = fmt.Sprintf("unexpected argument %q", word)
 	}
 	takes, advice := "no arguments", "leave it out"
-	if limit > 0 { // ACCOUNT NAME is only an earlier spelling
+	if limit > 0 {
 		takes, advice = "one argument, so nothing was changed", "run the command once for each argument"
+	}
+	if accountAndName.MatchString(cmd.Use) && isAccount(args[0]) && !strings.Contains(word, "/") {
+		advice = "join the account and the name with a slash, as in shop/web/host1"
 	}
 	if cmd.Flag("services") != nil {
 		advice = "give a service as --services NAME"

@@ -33,7 +33,7 @@ func (o Operator) WithAccounts(accounts ...string) Operator {
 	o.Tokens = map[string]string{}
 	for _, account := range accounts {
 		o.Must("account", "create", account)
-		o.Tokens[account] = o.Value("token", "create", account, "t")
+		o.Tokens[account] = o.Value("token", "create", account+"/t")
 	}
 	return o
 }

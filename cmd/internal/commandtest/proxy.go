@@ -42,12 +42,3 @@ func Reword(_ *http.Response, body string) string {
 		return text
 	})
 }
-
-// WithoutCodes is an edit that leaves a command only the sentences of errors and of nodes' problems, like release 0.7.0.
-func WithoutCodes(r *http.Response, body string) string {
-	r.Header.Del("X-Jeton-Error")
-	if r.Request.URL.Path == "/_jeton/facts" {
-		r.StatusCode, body = http.StatusBadRequest, `{"error":"no handler found"}`
-	}
-	return body
-}

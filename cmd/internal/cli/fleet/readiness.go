@@ -67,5 +67,5 @@ func (r Readiness) Write(w io.Writer) error {
 	for _, reason := range r.Incomplete {
 		fmt.Fprintf(w, "The list may be incomplete: %s.\n", cli.Visible(reason))
 	}
-	return cli.Text("Gateways, other clients and proxies of earlier releases are not visible, so check them yourself.\n")(w)
+	return cli.Text("Gateways and other clients are not visible, so check them yourself.\n")(w)
 }

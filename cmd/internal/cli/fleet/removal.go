@@ -46,7 +46,7 @@ func ConfirmRemoval(ctx context.Context, p *cli.Program, c *cli.Client, name str
 		p.Notef("Restart those that have fixed addresses with a remaining member's address. Enrolled machines learn the addresses within five minutes, but only from a node that they still reach.")
 	}
 	if len(unknown) > 0 {
-		p.Notef("Check the addresses of these guards and proxies yourself, because they use a load balancer, other names for the nodes, or an earlier release:")
+		p.Notef("Check the addresses of these guards and proxies yourself, because they use a load balancer or other names for the nodes:")
 		if err := writeInstances(p.Stderr, unknown, false); err != nil {
 			return err
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/x509"
 	"errors"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -103,10 +102,10 @@ func without(urls, others []string) []string {
 }
 
 // fetchMembers returns what a node says about its cluster, and the CA that has verified the node. That CA is nil after
-// an error, without TLS, and if the node's release does not name its members.
+// an error, without TLS, and if a proxy hides the path.
 func fetchMembers(ctx context.Context, c *client.Client, value token.Bearer) (record, *x509.Certificate, error) {
 	stated, verifier, err := get[response.Addresses](ctx, c, "/_jeton/addresses", bearer(value))
-	if cli.IsStatus(err, http.StatusBadRequest) || errors.Is(err, client.ErrNotFound) { // a proxy may also hide the path
+	if errors.Is(err, client.ErrNotFound) {
 		return record{}, nil, nil
 	}
 	if err != nil || stated.ClusterUUID == "" {

@@ -45,8 +45,7 @@ The string comes from 'jeton token create --enroll' or 'jeton token rotate --enr
 one directory. Repeating the command with the same string and directory is safe, also after a crash.
 
 The command refuses a different cluster's string for a directory that works, unless it gets
---replace. Running guards and proxies then follow. First stop those of release 0.6.0, which would
-send the new token to the previous cluster.
+--replace. Running guards and proxies then follow.
 
 Run the command as the user who will use the directory, or as root if that user owns it already.
 It ignores JETON_URL and JETON_CACERT.`,

@@ -40,7 +40,7 @@ func (d *directory) checkCluster(ctx context.Context, p *cli.Program, uuid strin
 		return false, fmt.Errorf("it has an identity of a different cluster, which does not answer at the addresses in its file %s; "+
 			"if the string's cluster has taken its place, as after a restore, add --replace", urlFile)
 	}
-	p.Notef("warning: replacing an identity that does not work, and may be of a different cluster; restart the guards and proxies of release 0.6.0 that use it")
+	p.Notef("warning: replacing an identity that does not work, and may be of a different cluster")
 	return false, nil
 }
 

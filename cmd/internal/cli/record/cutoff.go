@@ -36,7 +36,7 @@ func (g *group) dryRun(ctx context.Context, c *cli.Client, name string, settings
 		return checked[0], nil
 	case cli.IsStatus(err, http.StatusUnauthorized): // a second request would count as a second failed login
 		return jetonclient.CheckedChange{}, err
-	case err != nil && !IsUnavailable(err) && !cli.IsStatus(err, http.StatusConflict): // 409: a member runs an earlier release
+	case err != nil && !IsUnavailable(err):
 		g.p.Notef("warning: the node did not say whether this cuts off a caller of a service")
 	}
 	return jetonclient.CheckedChange{}, nil

@@ -61,8 +61,19 @@ If the service checks its callers' keys itself, add --forward-keys to the first 
 // adviceAboutURL matches the errors that tell the user to change the address of the node.
 var adviceAboutURL = regexp.MustCompile(`(with|in|from) --url`)
 
-// serviceWriteCommand takes --url for the service's, as create always has. If update took it for a node's, the same
-// flags would send the user's credentials to the service.
+// refuseURL hides the shared flag --url behind one that is refused. Scripts for 0.9.0 give the service's address
+// there, so taking it for a node's would send the user's credentials to the service.
+func refuseURL(cmd *cobra.Command) {
+	cmd.Flags().String("url", "", "")
+	cmd.Flags().Lookup("url").Hidden = true
+	cmd.Args = cobra.MatchAll(func(cmd *cobra.Command, _ []string) error {
+		if cmd.Flags().Changed("url") {
+			return cli.UsageErrorf("--url is ambiguous in this command: give the service's address as --service-url, and Jeton's as --node-url")
+		}
+		return nil
+	}, cmd.Args)
+}
+
 func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
 	var cmd *cobra.Command
 	var observe bool
@@ -97,7 +108,7 @@ To change only when a rule expires, use 'jeton service extend'.
 			added.noteExpiries(g.p)
 		},
 	})
-	cli.KeepSpelling(cmd.Flags(), "url", "service-url")
+	refuseURL(cmd)
 	g.flags.RegisterNodeURL(cmd.Flags())
 	cmd.Flags().BoolVar(&observe, "observe", false, "short for --mode observe; the service is then not protected")
 	cmd.Flags().Var(added, "rule", "add a rule, or replace the rule with the same name; the keys are accounts, roles, people, methods, paths and expires; repeat it for each rule")
@@ -108,7 +119,7 @@ To change only when a rule expires, use 'jeton service extend'.
 		url := service.NormalURL(cmd.Flags().Lookup("service-url").Value.String())
 		nodes := append(g.p.Addresses(g.flags), g.p.RememberedAddresses(g.flags)...)
 		if url != "" && slices.ContainsFunc(nodes, func(node string) bool { return service.NormalURL(node) == url }) {
-			return cli.UsageErrorf("here --url is the address of the service, and cannot be that of Jeton; give Jeton's in JETON_URL or --node-url")
+			return cli.UsageErrorf("--service-url is the address of the service, and cannot be that of Jeton; give Jeton's in JETON_URL or --node-url")
 		}
 		err := run(cmd, args)
 		if err != nil && adviceAboutURL.MatchString(err.Error()) {

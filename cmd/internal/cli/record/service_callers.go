@@ -134,7 +134,7 @@ func reasonText(c service.Calls) string {
 // accountCalls is the part of account show about services.
 type accountCalls service.AccountCalls
 
-// callsOfAccount returns nil if there is nothing to show, or if the node knows no services.
+// callsOfAccount returns nil if there is nothing to show, or if the user may not see it.
 func callsOfAccount(ctx context.Context, c *cli.Client, name string) (*accountCalls, error) {
 	all, err := c.API.AccountCalls(ctx, name)
 	if err = c.Explained(err); IsUnavailable(err) {

@@ -90,8 +90,7 @@ func trustDetails(t trust.Info) cli.Details {
 	return d
 }
 
-// trustsOf returns an account's trusts. There are none for a user who may not see them, and on a
-// node whose release has no trusts.
+// trustsOf returns an account's trusts. There are none for a user who may not see them.
 func trustsOf(ctx context.Context, c *cli.Client, account string) (trusts []shown[trust.Info], err error) {
 	err = each(ctx, c, resource.Trusts, jetonclient.Filter{Parent: account}, func(t shown[trust.Info]) error {
 		trusts = append(trusts, t)

@@ -53,5 +53,5 @@ then warns, and with --ignore-not-found it fails.`,
 		}
 		return result
 	})
-	return p.Deletion(orByNames(p, f, orByValue(p, f, cli.Named(cmd))))
+	return p.Deletion(orByNames(p, f, orByValue(p, f, cli.NamedOrApart(cmd))))
 }
