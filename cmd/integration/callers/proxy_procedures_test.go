@@ -45,7 +45,7 @@ func TestGuardsAndProxiesFollowACARotation(t *testing.T) {
 		testkit.WriteFile(t, s.caFile, string(s.cluster.CACert()))
 		for _, rotate := range [][]string{{"ca", "rotate", "--prepare"}, {"ca", "rotate"}} {
 			s.admin().Must(rotate...)
-			testkit.WriteFile(t, s.caFile, s.admin().Jeton("node", "ca").Stdout)
+			testkit.WriteFile(t, s.caFile, s.admin().Jeton("ca", "cert").Stdout)
 		}
 		s.cluster.Trust([]byte(testkit.ReadFile(s.T, s.caFile)))
 		time.Sleep(20 * time.Second)

@@ -150,7 +150,7 @@ func rotation(s shop) {
 	s.tokenFile = s.newToken("shop/web", "rotated")
 	local := s.proxy(service)
 	s.get(local).want(http.StatusOK, "")
-	s.admin().Must("token", "rotate", "shop/web", "rotated", "--grace", "0", "--output-file", s.tokenFile)
+	s.admin().Must("token", "rotate", "shop/web/rotated", "--grace", "0", "--output-file", s.tokenFile)
 	s.get(local).want(http.StatusOK, "", "Remote-User: shop/web")
 
 	s.admin().Must("token", "revoke", "shop/web", "rotated")
@@ -176,7 +176,7 @@ func workload(s shop) {
 	issuer, file := testissuer.Offline("https://token.actions.githubusercontent.com", "ES256"), filepath.Join(s.TempDir(), "jwt")
 	s.put("/_cluster/settings", `{"persistent":{"oauth.issuer":"`+audience+`"}}`)
 	s.put("/_jeton/issuer/github", `{"preset":"github","jwks":`+string(issuer.JWKS())+`}`)
-	s.admin().Must("trust", "create", "shop/web", "main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "ref=refs/heads/main")
+	s.admin().Must("trust", "create", "shop/web/main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "ref=refs/heads/main")
 	s.must(os.WriteFile(file, []byte("\ufeff"+issuer.Sign(issuer.GitHub(audience))+"\r\n"), 0o600))
 	service, _ := s.guarded(describe, "")
 	s.get(s.start(service+"=0", "--jwt-file", file).Ready()).want(http.StatusOK, "", "Remote-User: shop/web")
@@ -226,7 +226,7 @@ func TestTheProxyOutlastsAnOutage(t *testing.T) {
 		counter := s.serve((&httputil.ReverseProxy{
 			Transport: testkit.Transport(t),
 			Rewrite: func(r *httputil.ProxyRequest) {
-				if r.SetURL(node); r.Out.Body != nil { // like an older node, so that the token expires during the outage
+				if r.SetURL(node); r.Out.Body != nil { // so that the token expires during the outage
 					form, _ := io.ReadAll(r.Out.Body)
 					r.Out.Body = io.NopCloser(strings.NewReader(strings.Replace(string(form), "outlast=", "ignored=", 1)))
 				}

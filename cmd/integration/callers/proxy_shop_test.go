@@ -82,7 +82,7 @@ func (s shop) put(path, body string) {
 func (s shop) newToken(account, name string, flags ...string) (file string) {
 	s.Helper()
 	file = filepath.Join(s.TempDir(), name+".token")
-	s.admin().Must(append([]string{"token", "create", account, name, "--output-file", file}, flags...)...)
+	s.admin().Must(append([]string{"token", "create", account + "/" + name, "--output-file", file}, flags...)...)
 	return file
 }
 

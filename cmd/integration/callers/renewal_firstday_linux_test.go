@@ -45,7 +45,7 @@ func TestAFileThatCannotBeReplacedSaysSoAtTheStart(t *testing.T) {
 				path := w.monthly(t, "stuck", "--renewable")
 				obstruct(t, path)
 				wantWarnedOnce(t, w.firstMinutes(t, nil, "--token-file", path), path+" cannot be replaced", advice)
-				testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", path), "is not due", "warning: "+path+" cannot be replaced", advice)
+				testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--token-file", path), "is not due", "warning: "+path+" cannot be replaced", advice)
 			})
 		})
 	}
@@ -71,7 +71,7 @@ func TestAProblemLastsUntilItsRemedy(t *testing.T) {
 
 		unmount := mount(t, path)
 		delivered := filepath.Join(t.TempDir(), "token")
-		w.admin(t).Must("token", "rotate", "shop/orders", "guard", "--expires", "30d", "--renewable", "--output-file", delivered)
+		w.admin(t).Must("token", "rotate", "shop/orders/guard", "--expires", "30d", "--renewable", "--output-file", delivered)
 		testkit.WriteFile(t, path, valueIn(t, delivered))
 		awaitProblem("mount its directory")
 

@@ -17,13 +17,13 @@ const neverRenewed = "this token expires, and will not be renewed"
 // monthly creates a token of shop/orders that is not due for two weeks.
 func (w world) monthly(t *testing.T, name string, flags ...string) (path string) {
 	path = filepath.Join(t.TempDir(), "token")
-	w.admin(t).Must(append([]string{"token", "create", "shop/orders", name, "--expires", "30d", "--output-file", path}, flags...)...)
+	w.admin(t).Must(append([]string{"token", "create", "shop/orders/" + name, "--expires", "30d", "--output-file", path}, flags...)...)
 	return path
 }
 
 // firstMinutes runs a guard and a proxy as shop/orders, and returns their logs.
 func (w world) firstMinutes(t *testing.T, environ []string, flags ...string) (logs []string) {
-	w.admin(t).Must("service", "create", "shop/other", "--replace", "--url", "https://other.example", "--rule", "orders: accounts=shop/orders")
+	w.admin(t).Must("service", "create", "shop/other", "--replace", "--service-url", "https://other.example", "--rule", "orders: accounts=shop/orders")
 	upstream := testkit.Serve(t, http.NotFoundHandler())
 	for _, args := range [][]string{
 		{"guard", "shop/orders", "--listen", testkit.FreeAddress(t), "--upstream", upstream.URL},
@@ -73,10 +73,10 @@ func TestATokenThatRenewsOrNeverExpiresCausesNoWarning(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		renewable, eternal := w.monthly(t, "renewable", "--renewable"), filepath.Join(t.TempDir(), "token")
-		w.admin(t).Must("token", "create", "shop/orders", "eternal", "--output-file", eternal)
+		w.admin(t).Must("token", "create", "shop/orders/eternal", "--output-file", eternal)
 		before, err := os.Stat(renewable)
 		must(t, err)
-		logs := append(w.firstMinutes(t, nil, "--token-file", renewable), w.admin(t).Printed(0, "token", "renew", "--file", renewable))
+		logs := append(w.firstMinutes(t, nil, "--token-file", renewable), w.admin(t).Printed(0, "token", "renew", "--token-file", renewable))
 		for _, log := range append(logs, w.firstMinutes(t, []string{"JETON_TOKEN=" + valueIn(t, eternal)})...) {
 			if strings.Contains(log, "renewed") {
 				t.Error(log)

@@ -31,7 +31,7 @@ func TestAHolderRepeatsTheRenewalThatARestoreForgot(t *testing.T) {
 		}
 		renew := func(w world, code int, name string) string {
 			t.Helper()
-			return w.admin(t).Printed(code, "token", "renew", "--file", paths[name])
+			return w.admin(t).Printed(code, "token", "renew", "--token-file", paths[name])
 		}
 		must(t, os.Chmod(paths["plain"], 0o440))
 		backup := lost.backup(t)
@@ -43,8 +43,8 @@ func TestAHolderRepeatsTheRenewalThatARestoreForgot(t *testing.T) {
 		if info, err := os.Stat(previousOf(paths["plain"])); err != nil || info.Mode() != 0o440 {
 			t.Errorf("the previous value is in %v, %v", info, err)
 		}
-		lost.admin(t).Must("token", "rotate", "shop/web", "rotated-before", "--output-file", paths["rotated-before"])
-		lost.admin(t).Must("token", "rotate", "shop/web", "undelivered")
+		lost.admin(t).Must("token", "rotate", "shop/web/rotated-before", "--output-file", paths["rotated-before"])
+		lost.admin(t).Must("token", "rotate", "shop/web/undelivered")
 		testkit.WantIn(t, renew(lost, 1, "undelivered"), "was rotated")
 
 		renew(w, 1, "plain") // a cluster that is still empty must not make the holder give up
@@ -60,7 +60,7 @@ func TestAHolderRepeatsTheRenewalThatARestoreForgot(t *testing.T) {
 		if status := w.admin(t).Printed(0, "status"); !strings.Contains(status, "stolen has two holders") || strings.Contains(status, "plain has two holders") {
 			t.Error(status)
 		}
-		w.admin(t).Must("token", "rotate", "shop/web", "rotated-after")
+		w.admin(t).Must("token", "rotate", "shop/web/rotated-after")
 		testkit.WantIn(t, renew(w, 1, "rotated-after"), "was rotated")
 		for _, name := range []string{"rotated-before", "undelivered"} {
 			testkit.WantIn(t, renew(w, 1, name), "jeton token rotate")
@@ -98,7 +98,7 @@ func TestGuardsAndProxiesRecoverFromARestore(t *testing.T) {
 		}
 		for account := range commands {
 			paths[account] = filepath.Join(t.TempDir(), "token")
-			w.admin(t).Must("token", "create", account, "t", "--expires", "6m", "--renewable", "--output-file", paths[account])
+			w.admin(t).Must("token", "create", account+"/t", "--expires", "6m", "--renewable", "--output-file", paths[account])
 		}
 		backup := w.backup(t)
 		start()
@@ -123,9 +123,9 @@ func TestARestoreNamesTheTokensThatFellDue(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		for name, expires := range map[string]string{"dead": "1s", "expired": "10s", "due": "30s", "young": "1h"} {
-			w.admin(t).Must("token", "create", "shop/web", name, "--expires", expires, "--renewable")
+			w.admin(t).Must("token", "create", "shop/web/"+name, "--expires", expires, "--renewable")
 		}
-		w.admin(t).Must("token", "create", "shop/web", "plain", "--expires", "10s")
+		w.admin(t).Must("token", "create", "shop/web/plain", "--expires", "10s")
 		time.Sleep(2 * time.Second)
 		backup := w.backup(t)
 		time.Sleep(15 * time.Second)
@@ -137,7 +137,7 @@ func TestARestoreNamesTheTokensThatFellDue(t *testing.T) {
 			testkit.WantIn(t, out, `"recovering": { "total": 1, "names": [ "shop/web/due" ] }`, `"expired": { "total": 1, "names": [ "shop/web/expired" ] }`,
 				": shop/web/due", "jeton token rotate", ": shop/web/expired", "Repeat every revocation")
 		}
-		w.admin(t).Must("token", "rotate", "shop/web", "expired")
+		w.admin(t).Must("token", "rotate", "shop/web/expired")
 		testkit.WantIn(t, story.Must(t, w.node, http.MethodGet, story.RestorePath+"/r", "").Body, `"shop/web/due"`, `"expired":{"total":0,"names":[]}`)
 	})
 }

@@ -42,7 +42,7 @@ func TestRenewableTokens(t *testing.T) {
 // renewable creates a token in a directory of its own.
 func (w world) renewable(t *testing.T, account, name string) (path, value string) {
 	path = filepath.Join(t.TempDir(), "token")
-	w.admin(t).Must("token", "create", account, name, "--expires", lifetime, "--renewable", "--output-file", path)
+	w.admin(t).Must("token", "create", account+"/"+name, "--expires", lifetime, "--renewable", "--output-file", path)
 	return path, valueIn(t, path)
 }
 
@@ -84,14 +84,14 @@ func replacesItself(t *testing.T, w world) {
 	link := filepath.Join(t.TempDir(), "link")
 	testkit.WriteFile(t, path, "# for the shop\r\n"+old+"\r\n")
 	must(t, os.Chmod(path, 0o440), os.Symlink(path, link))
-	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", link), "is not due")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--token-file", link), "is not due")
 	story.WantStatus(t, http.StatusConflict, w.renewTo(old, token.NewSecret()), "an early renewal")
 	testkit.WantIn(t, w.admin(t).Printed(0, "token", "list", "shop/web"), "(renewable)")
 
 	w.awaitDue(t, old)
 	var timers sync.WaitGroup
 	for _, file := range []string{link, path, link} {
-		timers.Go(func() { w.admin(t).Must("token", "renew", "--file", file) })
+		timers.Go(func() { w.admin(t).Must("token", "renew", "--token-file", file) })
 	}
 	timers.Wait()
 	renewed := strings.TrimSuffix(strings.TrimPrefix(testkit.ReadFile(t, path), "# for the shop\r\n"), "\r\n")
@@ -115,7 +115,7 @@ func replacesItself(t *testing.T, w world) {
 func renewsInQuotes(t *testing.T, w world) {
 	path, old := w.renewable(t, "shop/web", "quoted")
 	testkit.WriteFile(t, path, "JETON_TOKEN="+old+"\n")
-	for _, command := range []string{"whoami --token-file", "token renew --file", "login shop/web --token-file",
+	for _, command := range []string{"whoami --token-file", "token renew --token-file", "login shop/web --token-file",
 		"guard shop/web --listen 0 --token-file", "proxy shop/orders=0 --account shop/web --token-file"} {
 		if out := w.admin(t).Printed(1, append(strings.Fields(command), path)...); !strings.Contains(out, `begins with "JETON_TOKEN="`) || strings.Contains(out, old) {
 			t.Errorf("%s: %s", command, out)
@@ -125,7 +125,7 @@ func renewsInQuotes(t *testing.T, w world) {
 	testkit.WantIn(t, w.admin(t).Printed(0, "whoami", "--token-file", path), "shop/web")
 	testkit.WantIn(t, w.admin(t).Printed(0, "token", "inspect", "--value-file", path), "quoted")
 	w.awaitDue(t, old)
-	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", path), "renewed")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--token-file", path), "renewed")
 	if parts := strings.Split(valueIn(t, path), `"`); len(parts) != 3 || parts[1] == old || !w.works(parts[1]) {
 		t.Error("the quotes must surround a new value that works")
 	}
@@ -138,8 +138,8 @@ func twoHolders(t *testing.T, w world) {
 	w.awaitDue(t, old)
 	bearer, _ := token.ParseBearer(old)
 	story.WantStatus(t, http.StatusBadRequest, w.renewTo(old, bearer.Secret), "a renewal to the same secret")
-	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", path), "renewed shop/web/copied")
-	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--file", copied), "another holder")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--token-file", path), "renewed shop/web/copied")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--token-file", copied), "another holder")
 	if !w.works(old) || !w.works(valueIn(t, path)) || valueIn(t, copied) != old {
 		t.Error("a second holder must change nothing")
 	}
@@ -155,7 +155,7 @@ func twoHolders(t *testing.T, w world) {
 	}
 	testkit.Eventually(t, "the metric", alerts)
 
-	w.admin(t).Must("token", "rotate", "shop/web", "copied", "--grace", "0", "--expires", "1h")
+	w.admin(t).Must("token", "rotate", "shop/web/copied", "--grace", "0", "--expires", "1h")
 	testkit.Eventually(t, "the rotation ends the alert", func() bool { return !alerts() })
 }
 
@@ -163,12 +163,12 @@ func afterARotation(t *testing.T, w world) {
 	path, old := w.renewable(t, "shop/web", "rotated")
 	w.awaitDue(t, old)
 	fresh := filepath.Join(t.TempDir(), "token")
-	w.admin(t).Must("token", "rotate", "shop/web", "rotated", "--output-file", fresh)
+	w.admin(t).Must("token", "rotate", "shop/web/rotated", "--output-file", fresh)
 	story.WantStatus(t, http.StatusForbidden, w.renewTo(old, token.NewSecret()), "the old value's renewal")
-	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--file", path), "was rotated")
-	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", fresh), "is not due")
-	w.admin(t).Must("token", "rotate", "shop/web", "rotated", "--renewable=false", "--output-file", fresh)
-	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--file", fresh), "not a renewable")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--token-file", path), "was rotated")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--token-file", fresh), "is not due")
+	w.admin(t).Must("token", "rotate", "shop/web/rotated", "--renewable=false", "--output-file", fresh)
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--token-file", fresh), "not a renewable")
 }
 
 // A failed attempt leaves the same files as a process that is killed at that moment.
@@ -191,26 +191,26 @@ func survivesCrashes(t *testing.T, w world) {
 	crashes := map[string]func(path, next string){
 		"while-saving": func(_, next string) { testkit.WriteFile(t, next, "") },
 		"request-lost": func(path, _ string) {
-			w.admin(t).Printed(1, "token", "renew", "--file", path, "--url", losesRequest)
+			w.admin(t).Printed(1, "token", "renew", "--token-file", path, "--url", losesRequest)
 		},
 		"response-lost": func(path, next string) {
-			w.admin(t).Printed(1, "token", "renew", "--file", path, "--url", losesResponse)
+			w.admin(t).Printed(1, "token", "renew", "--token-file", path, "--url", losesResponse)
 			saved, _ := token.ParseBearer(strings.Split(testkit.ReadFile(t, next), "\n")[1])
 			story.WantStatus(t, http.StatusOK, w.renewTo(valueIn(t, path), saved.Secret), "the same request again")
 		},
 		"down-until-expiry": func(path, _ string) {
-			w.admin(t).Printed(1, "token", "renew", "--file", path, "--url", losesResponse)
+			w.admin(t).Printed(1, "token", "renew", "--token-file", path, "--url", losesResponse)
 			testkit.Eventually(t, "the old value expires", func() bool { return !w.works(valueIn(t, path)) })
 		},
 		"before-cleaning-up": func(path, next string) {
-			w.admin(t).Printed(1, "token", "renew", "--file", path, "--url", losesResponse)
+			w.admin(t).Printed(1, "token", "renew", "--token-file", path, "--url", losesResponse)
 			testkit.WriteFile(t, path, strings.Split(testkit.ReadFile(t, next), "\n")[1])
 		},
 		"rotated-meanwhile": func(path, _ string) {
-			w.admin(t).Printed(1, "token", "renew", "--file", path, "--url", losesResponse)
-			w.admin(t).Must("token", "rotate", "shop/other", "rotated-meanwhile", "--expires", "1h", "--output-file", path)
+			w.admin(t).Printed(1, "token", "renew", "--token-file", path, "--url", losesResponse)
+			w.admin(t).Must("token", "rotate", "shop/other/rotated-meanwhile", "--expires", "1h", "--output-file", path)
 			delivered := valueIn(t, path)
-			if w.admin(t).Must("token", "renew", "--file", path); valueIn(t, path) != delivered {
+			if w.admin(t).Must("token", "renew", "--token-file", path); valueIn(t, path) != delivered {
 				t.Error("a value from before the rotation has come back")
 			}
 		},
@@ -221,7 +221,7 @@ func survivesCrashes(t *testing.T, w world) {
 			path, old := w.renewable(t, "shop/other", name)
 			w.awaitDue(t, old)
 			crash(path, filepath.Join(filepath.Dir(path), ".token.next"))
-			w.admin(t).Must("token", "renew", "--file", path)
+			w.admin(t).Must("token", "renew", "--token-file", path)
 			if value := valueIn(t, path); value == old || !w.works(value) {
 				t.Errorf("%s: the file has no new value that works", name)
 			}
@@ -243,9 +243,9 @@ func asksOnlyIfItCanReplace(t *testing.T, w world) {
 	next := filepath.Join(filepath.Dir(path), ".token.next")
 	must(t, os.Mkdir(next, 0o700)) // stops root too
 	w.awaitDue(t, old)
-	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--file", path), "cannot be replaced")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--token-file", path), "cannot be replaced")
 	must(t, os.Remove(next))
-	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", path), "renewed")
+	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--token-file", path), "renewed")
 }
 
 func guardRenews(t *testing.T, w world) {
@@ -272,29 +272,29 @@ func guardRenews(t *testing.T, w world) {
 func expires(t *testing.T, w world) {
 	path, old := w.renewable(t, "shop/web", "late")
 	testkit.Eventually(t, "the value expires", func() bool { return !w.works(old) })
-	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--file", path), "jeton token rotate")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--token-file", path), "jeton token rotate")
 	testkit.WantIn(t, w.admin(t).Printed(0, "token", "inspect", "--value-file", path), "because it has expired")
-	w.admin(t).Must("token", "rotate", "shop/web", "late", "--output-file", path)
-	if testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--file", path), "is not due"); w.works(old) {
+	w.admin(t).Must("token", "rotate", "shop/web/late", "--output-file", path)
+	if testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--token-file", path), "is not due"); w.works(old) {
 		t.Error("the expired value works again")
 	}
 }
 
 func refusesBadInput(t *testing.T, w world) {
-	testkit.WantIn(t, w.admin(t).Printed(1, "token", "create", "shop/web", "eternal", "--renewable"), "must expire")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "create", "shop/web/eternal", "--renewable"), "must expire")
 	path, value := w.renewable(t, "shop/web", "bad")
 	story.WantStatus(t, http.StatusBadRequest, w.node.Do(http.MethodPost, renewalPath, `{"hash":"{MD5}1B2M2Y8AsgTpgAmY7PhCfg=="}`, nodetest.Bearer(value)), "a weak hash")
 	access, _ := story.Form(t, w.node, "/oauth2/token", nodetest.Bearer(value), "grant_type", "client_credentials").JSON(t)["access_token"].(string)
 	story.WantStatus(t, http.StatusForbidden, w.renewTo(access, token.NewSecret()), "an access token's renewal")
 	testkit.WriteFile(t, path, "something else")
-	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--file", path), "does not contain a service token")
+	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--token-file", path), "does not contain a service token")
 }
 
 func TestARestoredTokenRenewsWithinTheLongestLifetime(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		path := filepath.Join(t.TempDir(), "token")
-		w.admin(t).Must("token", "create", "shop/web", "t", "--expires", "30d", "--renewable", "--output-file", path)
+		w.admin(t).Must("token", "create", "shop/web/t", "--expires", "30d", "--renewable", "--output-file", path)
 		other := newWorld(t, 1)
 		story.Must(t, other.node, http.MethodPost, story.RestorePath, story.SavedBackup(t, w.node))
 		dueInDays := func(w world) float64 {

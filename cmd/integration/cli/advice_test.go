@@ -17,7 +17,6 @@ func TestAdviceFollowsTheCodeOfAnError(t *testing.T) {
 		o.Succeeds("user create ann --role team --role typo")
 		o.Succeeds("service create shop/orders --service-url https://orders.example")
 		reworded := o.Through(o.Node.URL(), testkit.Transport(t), commandtest.Reword)
-		oldNode := o.Through(o.Node.URL(), testkit.Transport(t), commandtest.WithoutCodes)
 		file := func(content string) string { return "'" + testkit.TempFile(t, content) + "'" }
 		web, asAnn := o.Tokens["shop/web"], " --user ann --password-file -"
 		for _, mistake := range [][2]string{
@@ -46,7 +45,7 @@ func TestAdviceFollowsTheCodeOfAnError(t *testing.T) {
 			{"apply -f " + file("services: {shop/a: {url: 'https://orders.example'}}"), "a different URL"},
 			{"apply -f " + file("roles: {a: {cluster: [read_tokens]}}"), "the usual privileges"},
 		} {
-			for _, terminal := range []commandtest.Terminal{o.Terminal, reworded, oldNode} {
+			for _, terminal := range []commandtest.Terminal{o.Terminal, reworded} {
 				terminal.Jeton(typed(mistake[0])...).Expect(t, exit.Failed, "", mistake[1])
 			}
 		}

@@ -138,7 +138,6 @@ func TestALikelyGuessNamesTheRightCommand(t *testing.T) {
 // commandInPage matches a command in a block or a code span, up to the end of its arguments.
 var commandInPage = regexp.MustCompile("(?m)(?:^|[`(]|^\\$ |sudo |[|;&] )jeton ([^ ](?:\\\\\n|[^\n`|;&#)])+)")
 
-// The changelog and the page on the command line also name earlier spellings.
 func TestTheManualUsesCommandsAndFlagsThatTheHelpShows(t *testing.T) {
 	t.Parallel()
 	repository, root, checked := os.DirFS("../../.."), program.Root(&cli.Program{}), 0
@@ -148,7 +147,7 @@ func TestTheManualUsesCommandsAndFlagsThatTheHelpShows(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if slices.Contains([]string{"cli.md", "commands.md"}, path.Base(page)) {
+		if path.Base(page) == "commands.md" {
 			continue
 		}
 		for _, found := range commandInPage.FindAllStringSubmatch(string(text), -1) {

@@ -71,7 +71,7 @@ func TestOutputThatCannotBeWrittenIsAFailure(t *testing.T) {
 			}
 			return stderr.String()
 		}
-		for _, line := range []string{"--help", "completion bash", "version", "status", "health", "node list", "node ca", "ca status", "user list", "role list -o json", "token list"} {
+		for _, line := range []string{"--help", "completion bash", "version", "status", "health", "node list", "ca cert", "ca status", "user list", "role list -o json", "token list"} {
 			toFullDisk(strings.Fields(line)...)
 		}
 		if said := toFullDisk("account", "create", "apps/ci"); !strings.Contains(said, "apps/ci was created, but") {

@@ -18,7 +18,7 @@ func TestACapitalMAsksATerminalAndWarnsAScript(t *testing.T) {
 		state := func() string { return w.Must("export") + w.Must("settings", "list") + w.Must("token", "list") }
 		for _, line := range []string{
 			"token create shop/web/a --expires 90M", "token rotate shop/web/a --grace 90M",
-			"token list --unused 90M", "token list --expiring 90M", "audit --since 90M", "node join-token --ttl 90M",
+			"token list --unused 90M", "token list --expiring 90M", "audit --since 90M", "node join-token --expires 90M",
 			"settings set service_token.max_lifetime=90M", "service create shop/orders --outage 90M",
 			"apply -f " + testkit.TempFile(t, "services:\n  shop/stock:\n    outage: 90M\n"),
 		} {

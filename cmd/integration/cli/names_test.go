@@ -95,8 +95,8 @@ func TestAnOfferedCommandReachesTheSameCluster(t *testing.T) {
 			return o.Jeton(append([]string{"--url", o.Node.URL()}, args...)...).Stderr
 		}
 		o.FollowAdvice(offered("token", "create", "apps/ci"))
-		o.FollowAdvice(offered("token", "rotate", "--", "apps/ci", "-h"))
-		o.FollowAdvice(offered("token", "create", "--", "apps/ci", "-h"))
+		o.FollowAdvice(offered("token", "rotate", "apps/ci/-h"))
+		o.FollowAdvice(offered("token", "create", "apps/ci/-h"))
 		if list := o.FollowAdvice(offered("token", "revoke", "apps/ci", "other")); !strings.Contains(list, "\n-h ") {
 			t.Error(list)
 		}

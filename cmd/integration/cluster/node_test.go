@@ -70,7 +70,7 @@ func TestJoinTokenIsAloneOnStdout(t *testing.T) {
 		t.Errorf("asked %s", got)
 	}
 	a.Run(t, "node", "join-token", "-o", "json").Expect(t, exit.OK, "{\n  \"join_token\": \"jt1.abc\",\n  \"expires\": \"2030-01-02T03:04:05Z\"\n}\n", "valid for one node")
-	a.Run(t, "node", "join-token", "--ttl", "30m")
+	a.Run(t, "node", "join-token", "--expires", "30m")
 	if got := a.LastRequest(); got != `POST /_jeton/join_token {"ttl":"30m"}` {
 		t.Errorf("asked %s", got)
 	}

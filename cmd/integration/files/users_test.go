@@ -340,7 +340,7 @@ func TestTokensOfAUserManagedServiceAccount(t *testing.T) {
 		if list := first.Must("token", "list", worker, "-o", "json"); !strings.Contains(list, `"tokens": []`) {
 			t.Errorf("list before there is one: %s", list)
 		}
-		bearer := nodetest.Bearer(first.Value("token", "create", worker, "ci"))
+		bearer := nodetest.Bearer(first.Value("token", "create", worker+"/ci"))
 		for _, at := range []commandtest.Operator{first, other} {
 			if a := at.Node.Do(http.MethodGet, story.WhoAmI, "", bearer); a.Status != http.StatusOK || !strings.Contains(a.Body, `"username":"apps/worker"`) {
 				t.Errorf("the token at %s: %d %s", at.Node.Name, a.Status, a.Body)

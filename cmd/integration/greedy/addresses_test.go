@@ -29,7 +29,7 @@ func TestAGuardCannotFillTheAuditLogWithAddresses(t *testing.T) {
 			reported []lending.Addresses
 			want     string
 		}{
-			{"none, like an older guard", nil, "0 addresses, overflow false, unknown true"},
+			{"none", nil, "0 addresses, overflow false, unknown true"},
 			{"huge", []lending.Addresses{{From: []string{huge, "fe80::1%" + huge}}}, "0 addresses, overflow false, unknown true"},
 			{"invalid", []lending.Addresses{{From: []string{p.token, "<b>\n", "10.0.0.1:80", "10.0.0.1"}}}, "1 addresses, overflow false, unknown true"},
 			{"a long list", []lending.Addresses{{From: numbered("2001:db8::", 9999)}}, "4 addresses, overflow true, unknown false"},

@@ -12,7 +12,7 @@ import (
 
 // distribute gives the administrator and some processes the cluster's certificates.
 func (s *site) distribute(to ...*process) {
-	certificates := s.Jeton("node", "ca").Stdout
+	certificates := s.Jeton("ca", "cert").Stdout
 	s.replace(s.caFile, certificates)
 	s.cluster.Trust([]byte(certificates))
 	for _, p := range to {

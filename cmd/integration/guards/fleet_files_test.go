@@ -31,7 +31,7 @@ func invalidFile(file, invalid, corrected string) brokenEstate {
 		}
 	}
 	return brokenEstate{
-		name: file, nodes: 3, damage: saving(invalid), newCode: true,
+		name: file, nodes: 3, damage: saving(invalid),
 		severity: finding.Warning, title: "node0 has an invalid file", state: finding.Enforced,
 		runbook: "Correct the file", alert: "JetonFileInvalid",
 		advice: "correct", repair: saving(corrected),

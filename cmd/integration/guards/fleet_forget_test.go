@@ -66,7 +66,7 @@ func TestAGuardThatIsKilledWhileItDrainsLeavesNoWarning(t *testing.T) {
 		s.service("shop/orders", "--outage", "1h")
 		g := s.guard("shop/orders")
 		req, _ := http.NewRequestWithContext(s.Context(), http.MethodGet, g.url+"/stream", nil) // the URL is valid
-		req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(s.Jeton("token", "create", "shop/web", "stream").Stdout))
+		req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(s.Jeton("token", "create", "shop/web/stream").Stdout))
 		stream, err := testkit.Client(s.T).Do(req)
 		if err != nil || stream.StatusCode != http.StatusOK {
 			s.Fatal(stream, err)

@@ -65,7 +65,7 @@ func TestOnlyTheSecretOfASessionReleasesItWithoutACredential(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		s.service("shop/orders", "--outage", "1h")
 		s.service("shop/catalog", "--outage", "1h")
-		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.Jeton("token", "create", "shop/orders", "guard").Stdout))
+		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.Jeton("token", "create", "shop/orders/guard").Stdout))
 		const lease = "/_jeton/service/shop/orders/_lease"
 		session, _ := n.Do(http.MethodPost, lease, `{"level":5,"floor":0}`, token).JSON(s.T)["session"].(string)
 		n.Do(http.MethodPost, lease, fmt.Sprintf(`{"session":%q,"floor":0}`, session), token)
@@ -99,7 +99,7 @@ func TestOnlyTheSecretOfASessionReleasesItWithoutACredential(t *testing.T) {
 func TestANodeThatIsShuttingDownRecordsTheReleaseOfASession(t *testing.T) {
 	tell(t, 3, func(s *site) {
 		s.service("shop/orders", "--outage", "1h")
-		n, token := s.cluster.Follower(), nodetest.Bearer(strings.TrimSpace(s.Jeton("token", "create", "shop/orders", "guard").Stdout))
+		n, token := s.cluster.Follower(), nodetest.Bearer(strings.TrimSpace(s.Jeton("token", "create", "shop/orders/guard").Stdout))
 		const lease = "/_jeton/service/shop/orders/_lease"
 		session, _ := n.Do(http.MethodPost, lease, `{"level":5,"floor":0}`, token).JSON(s.T)["session"].(string)
 		n.Do(http.MethodPost, lease, fmt.Sprintf(`{"session":%q,"floor":0}`, session), token)

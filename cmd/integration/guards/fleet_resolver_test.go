@@ -47,7 +47,7 @@ func (f *farm) awaitNodesIn(file string) {
 func (f *farm) revokeAt(nodes ...*programtest.Process) {
 	f.Helper()
 	for _, n := range nodes {
-		f.Must("token", "create", f.proxies[0].account, "laptop")
+		f.Must("token", "create", f.proxies[0].account+"/laptop")
 		f.Must("token", "revoke", f.proxies[0].account, "laptop", "--url", "https://"+n.HTTPAddress)
 	}
 }

@@ -54,7 +54,7 @@ func TestRevocationsWarnAfterEveryRestoreOfALostClustersBackup(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			tell(t, 1, func(s *site) {
-				token := strings.TrimSpace(s.Jeton("token", "create", "shop/web", "leaked").Stdout)
+				token := strings.TrimSpace(s.Jeton("token", "create", "shop/web/leaked").Stdout)
 				backups := map[string]string{"early": s.backup()}
 				s.service("shop/orders", "--outage", "1h")
 				g := s.guard("shop/orders")

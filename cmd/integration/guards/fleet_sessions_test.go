@@ -63,7 +63,7 @@ func TestASessionThatAGuardCannotReleaseCanBeForgottenAfterARestart(t *testing.T
 func TestASessionWhoseNodeCrashedBeforeItRespondedCanBeForgotten(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		s.service("shop/orders", "--outage", "1h")
-		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.Jeton("token", "create", "shop/orders", "guard").Stdout))
+		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.Jeton("token", "create", "shop/orders/guard").Stdout))
 		send := func(fields string) nodetest.Answer {
 			return n.Do(http.MethodPost, "/_jeton/service/shop/orders/_lease", `{"instance":"secret","level":5,"floor":0`+fields+`}`, token)
 		}

@@ -121,7 +121,7 @@ func (s fleetUser) remedy(parts ...string) []string {
 // revoke returns what a revocation of a caller's token prints.
 func (s fleetUser) revoke() string {
 	s.Helper()
-	s.Must("token", "create", "shop/web", "laptop")
+	s.Must("token", "create", "shop/web/laptop")
 	return s.Printed(0, "token", "revoke", "shop/web", "laptop")
 }
 
@@ -199,7 +199,7 @@ func (s *site) administrators() []string {
 func (s *site) service(name string, flags ...string) {
 	s.Helper()
 	s.Must("account", "create", name)
-	s.Must(append([]string{"service", "create", name, "--rule", "web: accounts=shop/web", "--url", "http://" + testkit.FreeAddress(s.T)}, flags...)...)
+	s.Must(append([]string{"service", "create", name, "--rule", "web: accounts=shop/web", "--service-url", "http://" + testkit.FreeAddress(s.T)}, flags...)...)
 }
 
 func (s *site) restartOneByOne() {
@@ -230,7 +230,7 @@ func (s *site) start(account string, args ...string) *process {
 	s.Helper()
 	dir, on := s.TempDir(), testkit.Machine(s.T)
 	p := &process{caFile: filepath.Join(dir, "ca.crt"), tokenFile: filepath.Join(dir, "token"), link: &link{Network: on.Network}}
-	s.Must("token", "create", account, fmt.Sprint("t", tokens.Add(1)), "--output-file", p.tokenFile)
+	s.Must("token", "create", account+"/"+fmt.Sprint("t", tokens.Add(1)), "--output-file", p.tokenFile)
 	s.replace(p.caFile, testkit.ReadFile(s.T, s.caFile))
 	on.Network = p.link
 	p.Server = commandtest.StartOn(s.T, on, s.nodes(p.caFile), append(args, "--token-file", p.tokenFile)...)

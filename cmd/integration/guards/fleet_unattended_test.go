@@ -97,7 +97,7 @@ func newFarm(t *testing.T, dns *dnstest.Server, copied, enrolled int) *farm {
 		service, caller, address := serviceName(i), fmt.Sprintf("team%d/web", i), testkit.FreeAddress(t)
 		f.Must("account", "create", service)
 		f.Must("account", "create", caller)
-		f.Must("service", "create", service, "--url", "http://"+address, "--rule", "web: accounts="+caller, "--outage", []string{"0", "1h"}[i%2])
+		f.Must("service", "create", service, "--service-url", "http://"+address, "--rule", "web: accounts="+caller, "--outage", []string{"0", "1h"}[i%2])
 		guard := []string{"guard", service, "--listen", address, "--upstream", f.upstream}
 		if i%5 >= 2 { // three of five services use automatic TLS
 			f.Must("service", "update", service, "--service-url", "https://"+address, "--tls", "auto")
@@ -161,7 +161,7 @@ func (f *farm) enrolled(account, lifetime string, args ...string) *agent {
 	a.identity = filepath.Join(a.Dir, "identity")
 	a.args = append(args, "--identity", a.identity)
 	enroll := programtest.Command(f.T, "enroll", a.identity)
-	enroll.Stdin = strings.NewReader(f.Jeton("token", "create", account, a.token, "--enroll", "--expires", lifetime).Stdout)
+	enroll.Stdin = strings.NewReader(f.Jeton("token", "create", account+"/"+a.token, "--enroll", "--expires", lifetime).Stdout)
 	if o := programtest.Finish(f.T, enroll); o.Code != 0 {
 		f.Fatalf("jeton enroll: %+v", o)
 	}
@@ -175,7 +175,7 @@ func (f *farm) agent(account, lifetime string, args ...string) *agent {
 	a := f.newAgent(account, args[0])
 	a.caFile, a.tokenFile = filepath.Join(a.Dir, "ca.crt"), filepath.Join(a.Dir, a.token)
 	a.args = append(args, "--token-file", a.tokenFile)
-	f.Must("token", "create", account, a.token, "--renewable", "--expires", lifetime, "--output-file", a.tokenFile)
+	f.Must("token", "create", account+"/"+a.token, "--renewable", "--expires", lifetime, "--output-file", a.tokenFile)
 	f.replace(a.caFile, testkit.ReadFile(f.T, f.caFile))
 	f.launch(a)
 	return a
@@ -193,7 +193,7 @@ func (f *farm) launch(a *agent, environ ...string) {
 
 // distribute gives the administrator and all agents but one the cluster's certificates. Enrolled agents fetch them.
 func (f *farm) distribute(except *agent) {
-	certificates := f.Jeton("node", "ca").Stdout
+	certificates := f.Jeton("ca", "cert").Stdout
 	f.replace(f.caFile, certificates)
 	for _, a := range slices.Concat(f.guards, f.proxies) {
 		if a != except && a.identity == "" {
@@ -401,12 +401,12 @@ func (f *farm) breakInSixWays() {
 	f.proxies[2] = sleeper
 	f.signal(sleeper, syscall.SIGSTOP)
 	// A service's owner takes away the rule for a proxy.
-	admit := []string{"service", "create", serviceName(6), "--replace", "--url", f.guards[6].url, "--rule"}
+	admit := []string{"service", "create", serviceName(6), "--replace", "--service-url", f.guards[6].url, "--rule"}
 	f.Must(append(admit, "web: accounts=team6/other")...)
 	// A guard gets its renewable token in the environment, where nothing can replace it.
 	stuck := f.guards[4]
 	stuck.Terminate()
-	f.Must("token", "rotate", stuck.account, filepath.Base(stuck.tokenFile), "--renewable", "--expires", "1h", "--grace", "0", "--output-file", stuck.tokenFile)
+	f.Must("token", "rotate", stuck.account+"/"+filepath.Base(stuck.tokenFile), "--renewable", "--expires", "1h", "--grace", "0", "--output-file", stuck.tokenFile)
 	withFile := stuck.args
 	stuck.args = withFile[:len(withFile)-2]
 	f.launch(stuck, "JETON_TOKEN="+strings.TrimSpace(testkit.ReadFile(f.T, stuck.tokenFile)))
@@ -424,7 +424,7 @@ func (f *farm) breakInSixWays() {
 	f.launch(stuck)
 
 	f.named("the service team0/api has no guard")
-	f.Must("token", "rotate", serviceName(0), filepath.Base(f.guards[0].tokenFile), "--output-file", f.guards[0].tokenFile) // it lives for a minute
+	f.Must("token", "rotate", serviceName(0)+"/"+filepath.Base(f.guards[0].tokenFile), "--output-file", f.guards[0].tokenFile) // it lives for a minute
 	f.launch(f.guards[0])
 
 	f.named("revocations warn", "the guard of team1/api")

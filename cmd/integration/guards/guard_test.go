@@ -50,7 +50,7 @@ func newShop(t *testing.T, settings ...string) *shop {
 	s.admin().Must("account", "create", "shop/web")
 	s.admin().Must("account", "create", "shop/orders")
 	s.admin().Must("service", "create", "shop/orders", "--upstream", s.upstream, "--rule", "web: accounts=shop/web", "--public", "/public")
-	s.web, s.guardToken = s.admin().Value("token", "create", "shop/web", "a"), s.admin().Value("token", "create", "shop/orders", "guard")
+	s.web, s.guardToken = s.admin().Value("token", "create", "shop/web/a"), s.admin().Value("token", "create", "shop/orders/guard")
 	return s
 }
 
@@ -275,7 +275,7 @@ func TestAGuardThatIsRefusedSaysWhatToDoAndExits(t *testing.T) {
 		s.admin().Must("account", "create", "shop/stock")
 		s.admin().Must("service", "create", "shop/stock")
 		s.admin().Must("account", "create", "ops/admin", "--role", "superuser")
-		stock, administrator := s.admin().Value("token", "create", "shop/stock", "guard"), s.admin().Value("token", "create", "ops/admin", "a")
+		stock, administrator := s.admin().Value("token", "create", "shop/stock/guard"), s.admin().Value("token", "create", "ops/admin/a")
 		const advice = "run 'jeton token create shop/orders --output-file guard.token', and give --token-file guard.token"
 		for name, c := range map[string]struct {
 			args []string
@@ -323,7 +323,7 @@ func TestAGuardWaitsForJetonAndFollowsItsTokenAndItsUpstream(t *testing.T) {
 		s.admin().Must("token", "revoke", "shop/orders", "guard")
 		answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "")
 		g.WaitLogged("does not accept the guard's credential")
-		testkit.WriteFile(t, file, s.admin().Value("token", "create", "shop/orders", "second"))
+		testkit.WriteFile(t, file, s.admin().Value("token", "create", "shop/orders/second"))
 		answers(t, g.admin+"/readyz", "", http.StatusOK, "")
 
 		s.admin().Must("service", "create", "shop/orders", "--replace", "--upstream", "http://"+testkit.FreeAddress(t))
@@ -389,7 +389,7 @@ func TestAGuardThatStopsFinishesRequestsAndStillEndsRevokedOnes(t *testing.T) {
 		s := newShop(t)
 		file := filepath.Join(t.TempDir(), "access.log")
 		g := s.guard("--access-log", file)
-		honest, stolen := g.webSocket(s.web), g.webSocket(s.admin().Value("token", "create", "shop/web", "stolen"))
+		honest, stolen := g.webSocket(s.web), g.webSocket(s.admin().Value("token", "create", "shop/web/stolen"))
 		go g.Stop()
 		answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "stopping")
 		s.admin().Must("token", "revoke", "shop/web", "stolen")

@@ -227,7 +227,7 @@ func TestANodeThatIsCutOffKeepsTheOutageTimeThatWasLowered(t *testing.T) {
 		if status := atGateway(cut, guardedName, web); status != http.StatusOK {
 			t.Errorf("the node answers %d", status)
 		}
-		for who, index := range map[string]string{"a guard that has learned of the revocation": "1000000", "a guard of an earlier release": ""} {
+		for who, index := range map[string]string{"a guard that has learned of the revocation": "1000000", "a guard that states no floor": ""} {
 			if status := atGateway(cut, guardedName, web, nodetest.Header("X-Jeton-Guard", "none"), nodetest.Header("X-Jeton-Guard-Floor", index)); status != http.StatusServiceUnavailable {
 				t.Errorf("the node answers %d to %s", status, who)
 			}

@@ -109,8 +109,8 @@ func TestEachRefusalOfAJoinGivesTheCauseAndOneNextStep(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) {
 				var token string
 				w := start(t, c.nodes, func(name string, o *node.Options) {
-					if name == "old" {
-						o.Level = 1
+					if name != "old" {
+						o.Level = node.FeatureLevel + 1
 					}
 					if token != "" {
 						o.JoinToken = token

@@ -1,19 +1,16 @@
 package people_test
 
 import (
-	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
 	"testing"
 
-	"jeton/fsm"
 	"jeton/internal/testing/signintest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
-	"jeton/node"
 	"jeton/node/nodetest"
 )
 
@@ -115,22 +112,12 @@ func TestAnUnverifiedNameSelectsAPersonOnlyIfTheProviderVerifiesNone(t *testing.
 	})
 }
 
-func TestTheDisabledStayOutAfterAnUpgradeAndAtANewIssuer(t *testing.T) {
+func TestTheDisabledStayOutAtANewIssuer(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
-		first, second, level := signintest.NewProvider(t), signintest.NewProvider(t), fsm.ClaimsLevel-1
+		first, second := signintest.NewProvider(t), signintest.NewProvider(t)
 		settings := append(first.Settings, story.TokenServiceOn)
-		cluster := nodetest.StartWith(t, 1, nodetest.Options{Settings: settings, Tune: func(_ string, o *node.Options) { o.Level = level }})
+		cluster := nodetest.StartWith(t, 1, nodetest.Options{Settings: settings})
 		c := startup{cluster.Nodes[0], first}
-		restart := func() {
-			c.node.Stop()
-			c.node.RestartAtSameAddress()
-			cluster.Eventually("the cluster's level rises", func() error {
-				if got := c.node.Do(http.MethodGet, "/_jeton/nodes", "").JSON(t)["level"]; got != float64(level) {
-					return fmt.Errorf("it is %v", got)
-				}
-				return nil
-			})
-		}
 		story.Must(t, c.node, http.MethodPut, "/_security/role_mapping/platform", `{"enabled":true,"roles":["superuser"],"rules":{"field":{"groups":"platform-team"}}}`)
 		admin, _ := c.login(t, "admin", "admin@example.com")
 		offboard := func(subject string, verbs ...string) (principal string) {
@@ -140,12 +127,7 @@ func TestTheDisabledStayOutAfterAnUpgradeAndAtANewIssuer(t *testing.T) {
 			}
 			return principal
 		}
-		disabled := []string{offboard("ann", "disable"), offboard("bob", "disable", "delete")}
-		testkit.WantIn(t, c.as(t, admin).Printed(1, "user", "disable", offboard("forgotten", "delete")), "remembers no person")
-
-		level = fsm.ClaimsLevel
-		restart()
-		disabled = append(disabled, offboard("cy", "delete", "disable"))
+		disabled := []string{offboard("ann", "disable"), offboard("bob", "disable", "delete"), offboard("cy", "delete", "disable")}
 		c.login(t, "successor", "ann@example.com")
 		c.login(t, "successor", "cy@example.com")
 		if status := c.as(t, admin).Printed(0, "status"); strings.Contains(status, "disabled") {
@@ -154,7 +136,9 @@ func TestTheDisabledStayOutAfterAnUpgradeAndAtANewIssuer(t *testing.T) {
 
 		copy(settings, second.Settings)
 		c.provider = second
-		restart()
+		c.node.Stop()
+		c.node.RestartAtSameAddress()
+		cluster.WaitReady()
 		testkit.WantIn(t, c.as(t, admin).Printed(0, "status"), append(disabled, "op.issuer")...)
 		testkit.WantIn(t, refusal(t, second, c.node, member("ann", "renamed@example.com")), "jeton user enable", disabled[0])
 		testkit.WantIn(t, refusal(t, second, c.node, member("2", "Bob@example.com")), disabled[1])

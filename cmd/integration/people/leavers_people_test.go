@@ -35,7 +35,7 @@ func TestAPersonIsFoundUnderEachNameAndNeverMergedWithANamesake(t *testing.T) {
 
 		// The provider gives her first address to somebody else, and a local user has it too.
 		create("2", "ann@example.com", "namesake")
-		addUser(t, n, "ann@example.com", "superuser").Succeeds("jeton token create shop/web local")
+		addUser(t, n, "ann@example.com", "superuser").Succeeds("jeton token create shop/web/local")
 		choices := regexp.MustCompile(`(local|oidc):[^],]+`).FindAllString(admin.Exits(1, "jeton token list --created-by ann@example.com").Stderr, -1)
 		if len(choices) != 3 {
 			t.Fatalf("the choices are %q", choices)

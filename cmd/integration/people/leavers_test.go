@@ -7,11 +7,9 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/commandtest"
-	"jeton/fsm"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
-	"jeton/node"
 	"jeton/node/nodetest"
 )
 
@@ -27,20 +25,20 @@ func TestTheSuggestedCommandsEndAnnsAccess(t *testing.T) {
 		admin.Succeeds("jeton account create shop/web")
 		admin.Succeeds("jeton account create bank/api")
 
-		bob.Succeeds("jeton token create shop/web rotated")
-		ann.Succeeds("jeton token create shop/web replaced")
+		bob.Succeeds("jeton token create shop/web/rotated")
+		ann.Succeeds("jeton token create shop/web/replaced")
 		addUser(t, n, "backdoor", "superuser", asAnn)
 		story.Must(t, n, http.MethodPut, "/_security/service/shop/web/credential/trust/laptop", `{"issuer":"ci","claims":{"sub":"ann"}}`, asAnn, story.RunningAs("bob"))
 		annKnows := map[string]nodetest.Option{
-			"a token that she created":         secret(ann, "jeton token create bank/api created"),
-			"a token that she rotated":         secret(ann, "jeton token rotate shop/web rotated"),
-			"an old value in its grace period": secret(ann, "jeton token create shop/web grace"),
+			"a token that she created":         secret(ann, "jeton token create bank/api/created"),
+			"a token that she rotated":         secret(ann, "jeton token rotate shop/web/rotated"),
+			"an old value in its grace period": secret(ann, "jeton token create shop/web/grace"),
 			"a token that she created as Bob": nodetest.Bearer(story.BearerOf(t,
 				story.Must(t, n, http.MethodPost, "/_security/service/shop/web/credential/token/as-bob", "", asAnn, story.RunningAs("bob")))),
 			"a user's password": story.As("backdoor", password),
 			"a JWT":             nodetest.Bearer(issuer.Sign(issuer.GitHub("https://jeton.example").With("sub", "ann"))),
 		}
-		bobKnows := []nodetest.Option{secret(bob, "jeton token rotate shop/web grace"), secret(bob, "jeton token rotate shop/web replaced --grace 0")}
+		bobKnows := []nodetest.Option{secret(bob, "jeton token rotate shop/web/grace"), secret(bob, "jeton token rotate shop/web/replaced --grace 0")}
 		ann.Succeeds("jeton node join-token")
 		bob.Succeeds("jeton user create backdoor --replace --role superuser") // a change does not make the user Bob's
 
@@ -96,52 +94,22 @@ func TestTheSuggestedCommandsEndAnnsAccess(t *testing.T) {
 	})
 }
 
-func TestTheListSaysWhatWasNotRecordedBeforeAnUpgrade(t *testing.T) {
-	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
-		level := fsm.PeopleLevel - 1
-		c := nodetest.StartWith(t, 1, nodetest.Options{Tune: func(_ string, o *node.Options) { o.Level = level }})
-		n := c.Nodes[0]
-		admin, ann := commandtest.Admin(t, n.URL()), addUser(t, n, "ann", "superuser")
-		admin.Succeeds("jeton account create shop/web")
-		admin.Succeeds("jeton token create shop/web old")
-		ann.Succeeds("jeton token rotate shop/web old --grace 0")
-
-		level = fsm.PeopleLevel
-		n.Stop()
-		n.RestartAtSameAddress()
-		c.Eventually("the cluster's level rises", func() error {
-			if got := n.Do(http.MethodGet, "/_jeton/nodes", "").JSON(t)["level"]; got != float64(level) {
-				return fmt.Errorf("it is %v", got)
-			}
-			return nil
-		})
-		testkit.WantIn(t, admin.Succeeds("jeton token list").Stdout, "elastic?")
-		testkit.WantIn(t, admin.Succeeds("jeton user disable ann").Stderr, "who rotates a token", "who creates a user")
-
-		admin.Succeeds("jeton token rotate shop/web old")
-		testkit.WantIn(t, admin.Succeeds("jeton token list --created-by ann").Stderr, "who rotates a token") // she knows the old value
-		admin.Succeeds("jeton token rotate shop/web old")
-		wantNotIn(t, admin.Succeeds("jeton token list --created-by ann").Stderr, "who rotates a token")
-	})
-}
-
 func TestDisablingSucceedsAtANodeThatCannotList(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		old := testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		proxy := testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
 			if !strings.HasPrefix(r.URL.Path, "/_security/user/ann") {
-				w.WriteHeader(http.StatusBadRequest)
-				_, _ = fmt.Fprintf(w, `{"error":"no handler found for uri [%s] and method [GET]"}`, r.URL.Path)
+				w.WriteHeader(http.StatusForbidden)
+				_, _ = fmt.Fprint(w, `{"error":"this path is closed"}`)
 				return
 			}
 			_, _ = fmt.Fprint(w, "{}")
 		}))
-		admin := commandtest.Admin(t, old.URL).As("elastic", password)
+		admin := commandtest.Admin(t, proxy.URL).As("elastic", password)
 		disabled := admin.Succeeds("jeton user disable ann")
 		testkit.WantIn(t, disabled.Stdout, "ann was disabled")
-		testkit.WantIn(t, disabled.Stderr, "upgrade the nodes", "jeton user left-behind local:ann")
-		testkit.WantIn(t, admin.Exits(1, "jeton user left-behind ann").Stderr, "upgrade the nodes")
+		testkit.WantIn(t, disabled.Stderr, "this path is closed", "jeton user left-behind local:ann")
+		testkit.WantIn(t, admin.Exits(1, "jeton user left-behind ann").Stderr, "this path is closed")
 	})
 }

@@ -2,18 +2,15 @@ package people_test
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"strings"
 	"testing"
 
 	"jeton/cmd/internal/commandtest"
-	"jeton/fsm"
 	"jeton/internal/testing/signintest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
-	"jeton/node"
 	"jeton/node/nodetest"
 )
 
@@ -69,7 +66,7 @@ func TestNoWayBackInSurvivesTheRemedies(t *testing.T) {
 
 		ci, annsKey := testissuer.Offline("https://ci.example", "ES256"), testissuer.Offline("https://ci.example", "RS256")
 		admin.Succeeds("jeton issuer create ci --issuer-url " + ci.URL + " --jwks-file " + keysOf(t, ci))
-		admin.Succeeds("jeton trust create ops/deploy main --issuer ci --claim sub=main")
+		admin.Succeeds("jeton trust create ops/deploy/main --issuer ci --claim sub=main")
 		ann.Succeeds("jeton issuer create ci --replace --jwks-file " + keysOf(t, ci, annsKey))
 		bob.Succeeds("jeton issuer create ci --replace --audience " + audience)
 		ways["a key of an issuer"] = jwtOf(annsKey, ci.URL, "main")
@@ -78,12 +75,12 @@ func TestNoWayBackInSurvivesTheRemedies(t *testing.T) {
 		cloud, annsServer := testissuer.New(t), testissuer.New(t)
 		cloudCA := testkit.TempFile(t, cloud.CA())
 		admin.Succeeds("jeton issuer create cloud --allow-private-addresses --issuer-url " + cloud.URL + " --ca-file " + cloudCA)
-		admin.Succeeds("jeton trust create ops/deploy cloud --issuer cloud --claim sub=main")
+		admin.Succeeds("jeton trust create ops/deploy/cloud --issuer cloud --claim sub=main")
 		ann.Succeeds("jeton issuer create cloud --replace --jwks-url " + annsServer.JWKSURL() + " --ca-file " + testkit.TempFile(t, annsServer.CA()))
 		ways["a jwks_url"] = jwtOf(annsServer, cloud.URL, "main")
 
-		ann.Succeeds("jeton trust create shop/web laptop --issuer ci --claim sub=ann")
-		bob.Succeeds("jeton trust create shop/web laptop --replace --role superuser")
+		ann.Succeeds("jeton trust create shop/web/laptop --issuer ci --claim sub=ann")
+		bob.Succeeds("jeton trust create shop/web/laptop --replace --role superuser")
 		ways["a trust that Bob changed later"] = jwtOf(ci, ci.URL, "ann")
 
 		addUser(t, n, "reset", "superuser")
@@ -102,8 +99,8 @@ func TestNoWayBackInSurvivesTheRemedies(t *testing.T) {
 		ways["the cycle"] = tokenBy(story.As("third", password), "ops/robot", "again")
 
 		// A token that she no longer knows has created another one.
-		ways["a token of a rotated token"] = tokenBy(secret(ann, "jeton token create ops/far once"), "ops/far", "twice")
-		colleagues := []nodetest.Option{secret(bob, "jeton token rotate ops/far once --grace 0"), story.As("bob", password), signIn("staff"), jwtOf(ci, ci.URL, "main")}
+		ways["a token of a rotated token"] = tokenBy(secret(ann, "jeton token create ops/far/once"), "ops/far", "twice")
+		colleagues := []nodetest.Option{secret(bob, "jeton token rotate ops/far/once --grace 0"), story.As("bob", password), signIn("staff"), jwtOf(ci, ci.URL, "main")}
 
 		ann.Succeeds("jeton account create shop/hers")
 		admin.Succeeds("jeton service create shop/orders --rule web:accounts=shop/web")
@@ -162,7 +159,7 @@ func TestTheListSaysWhereItsTrailEnds(t *testing.T) {
 		n := c.Nodes[0]
 		admin, ann := commandtest.Admin(t, n.URL()), addUser(t, n, "ann", "superuser")
 		admin.Succeeds("jeton account create shop/web")
-		addUser(t, n, "erased", "superuser", story.As("ann", password)).Succeeds("jeton token create shop/web orphan")
+		addUser(t, n, "erased", "superuser", story.As("ann", password)).Succeeds("jeton token create shop/web/orphan")
 		ann.Succeeds("jeton user delete erased")
 		story.Must(t, n, http.MethodPost, "/_jeton/backup/_restore", story.SavedBackup(t, n), story.As("ann", password), nodetest.Header("Content-Type", "application/octet-stream"))
 
@@ -174,23 +171,6 @@ func TestTheListSaysWhereItsTrailEnds(t *testing.T) {
 		admin.Succeeds("jeton role create bank --manage bank/*")
 		team := addUser(t, n, "carol", "bank").Succeeds("jeton user left-behind local:ann")
 		wantNotIn(t, team.Stdout+team.Stderr, "erased", "last restore")
-	})
-}
-
-func TestWritersAreNotRecordedBeforeEveryNodeKnowsThem(t *testing.T) {
-	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
-		c := nodetest.StartWith(t, 1, nodetest.Options{Tune: func(_ string, o *node.Options) { o.Level = fsm.ClaimsLevel - 1 }})
-		n := c.Nodes[0]
-		admin, ann := commandtest.Admin(t, n.URL()), addUser(t, n, "ann", "superuser")
-		admin.Succeeds("jeton role-mapping create changed --group a --role viewer")
-		ann.Succeeds("jeton role-mapping create changed --replace --role superuser")
-		ann.Succeeds("jeton role-mapping create written --group b --role superuser")
-		story.Must(t, n, http.MethodPost, "/_security/user/ann/_password", `{"password":"another-password"}`)
-
-		left := admin.Succeeds("jeton user left-behind ann").Stdout
-		testkit.WantIn(t, left, "role mapping written", fmt.Sprint("before feature level ", fsm.ClaimsLevel))
-		wantNotIn(t, left, "role mapping changed")
 	})
 }
 

@@ -80,7 +80,7 @@ func TestAPersonsProxyVerifiesAServiceWithItsRoot(t *testing.T) {
 		testkit.WantIn(s.T, ann.Printed(1, "proxy", orders+"=0", "--as-me", "--to", orders+"="+s.guard.URL), "no token over http")
 
 		s.admin.Must("service", "rotate-roots", "--yes") // so the proxy's first root is outdated
-		environ := []string{"JETON_URL=" + s.cluster.Nodes[0].URL(), "JETON_TOKEN=" + s.admin.Value("token", "create", orders, "second")}
+		environ := []string{"JETON_URL=" + s.cluster.Nodes[0].URL(), "JETON_TOKEN=" + s.admin.Value("token", "create", orders+"/second")}
 		commandtest.Start(s.T, environ, "guard", orders, "--listen", address, "--tls", "auto", "--upstream", upstream.URL).Ready()
 		testkit.WantIn(s.T, s.get(port, "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
 	})

@@ -31,7 +31,7 @@ func TestAnAdministratorManagesRoleMappings(t *testing.T) {
 		admin := commandtest.OperatorAt(t, n)
 		n.Do(http.MethodPut, "/_security/role/auditors", `{"cluster": ["read_security"]}`)
 		admin.Must("account", "create", "audit/reader", "--role", "auditors")
-		reader := nodetest.Bearer(admin.Value("token", "create", "audit/reader", "ci"))
+		reader := nodetest.Bearer(admin.Value("token", "create", "audit/reader/ci"))
 		for method, want := range map[string]int{http.MethodGet: http.StatusNotFound, http.MethodDelete: http.StatusForbidden} {
 			if got := n.Do(method, "/_security/role_mapping/platform", "", reader); got.Status != want {
 				t.Errorf("%s with read_security: %v", method, got)

@@ -50,11 +50,11 @@ func openShop(t *testing.T, nodes int, settings ...string) *shop {
 		s.admin.Succeeds(line)
 	}
 	s.admin.Must("service", "update", orders, "--rule", "web: accounts=shop/web", "--rule", "oncall: people=shop-oncall methods=GET paths=/orders")
-	s.web = s.admin.Value("token", "create", "shop/web", "main")
+	s.web = s.admin.Value("token", "create", "shop/web/main")
 
 	over := make(chan struct{})
 	upstream := testkit.Serve(t, guardtest.Service(over))
-	commandtest.Start(t, []string{cluster, "JETON_TOKEN=" + s.admin.Value("token", "create", orders, "guard")}, "guard", orders, "--listen", address, "--upstream", upstream.URL).Ready()
+	commandtest.Start(t, []string{cluster, "JETON_TOKEN=" + s.admin.Value("token", "create", orders+"/guard")}, "guard", orders, "--listen", address, "--upstream", upstream.URL).Ready()
 	t.Cleanup(func() { close(over) }) // before the guard stops, because it waits for open streams
 	s.guard = guardtest.Site{T: t, URL: "http://" + address}
 	return s

@@ -144,7 +144,7 @@ func (c company) inTheConsole(t *testing.T) {
 	other := c.browser(t)
 	wantRefused(t, other, other.Open(callback), http.StatusBadRequest, "another browser")
 
-	attempt := &http.Cookie{Name: "__Host-jeton_login", Value: b.Cookie("/", "__Host-jeton_login")}
+	attempt := b.Jar.Cookies(must(url.Parse(public)))
 	page := b.Open(b.Open(callback).Refresh(t))
 	if page.Request.URL.Path != "/_console/tokens" {
 		t.Errorf("arrived at %s", page.Request.URL)
@@ -152,7 +152,7 @@ func (c company) inTheConsole(t *testing.T) {
 	testkit.WantIn(t, page.Text(), "ann@example.com", "Sign out")
 
 	testkit.WantIn(t, b.Open(callback).Text(), "already finished")
-	other.Jar.SetCookies(must(url.Parse(public)), []*http.Cookie{attempt})
+	other.Jar.SetCookies(must(url.Parse(public)), attempt)
 	wantRefused(t, other, other.Open(callback), http.StatusForbidden, "works only once")
 	c.wantUnlogged(t, must(url.Parse(callback)).Query().Get("code"), b.Cookie("/_console/", "jeton_session"), testissuer.ClientSecret)
 }

@@ -40,7 +40,7 @@ func TestAnAuditSearchIsIncompleteIfTheLeaderWasKilledDuringARevocation(t *testi
 	leader := programtest.LeaderOf(t, nodes, nodes[0].Ready())
 	followers := slices.DeleteFunc(slices.Clone(nodes), func(p *programtest.Process) bool { return p == leader })
 	frozen, url, leaderURL := followers[0], followers[1].Ready(), leader.Ready()
-	bearer := programtest.MustClient(t, url, "token", "create", fleetServer, "leaked")
+	bearer := programtest.MustClient(t, url, "token", "create", fleetServer+"/leaked")
 	signal := func(s syscall.Signal) {
 		if err := frozen.Cmd.Process.Signal(s); err != nil {
 			t.Fatal(err)

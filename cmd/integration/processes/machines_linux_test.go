@@ -135,14 +135,14 @@ func TestThreeMachinesWithOneCutOff(t *testing.T) {
 		}
 		return nil
 	})
-	must(3, "token", "create", "elastic/fleet-server", "before")
+	must(3, "token", "create", "elastic/fleet-server/before")
 
 	m.cable(3, "down")
-	if o := jeton(3, "token", "create", "elastic/fleet-server", "lost"); o.Code != exit.Failed || !strings.Contains(o.Stderr, "503") && !strings.Contains(o.Stderr, "500") {
+	if o := jeton(3, "token", "create", "elastic/fleet-server/lost"); o.Code != exit.Failed || !strings.Contains(o.Stderr, "503") && !strings.Contains(o.Stderr, "500") {
 		t.Errorf("create at a node that is cut off: %d %s", o.Code, o.Stderr)
 	}
 	testkit.Eventually(t, "the others to continue", func() error {
-		if o := jeton(1, "token", "create", "elastic/fleet-server", "meanwhile"); o.Code != exit.OK && !strings.Contains(o.Stderr, "already exists") {
+		if o := jeton(1, "token", "create", "elastic/fleet-server/meanwhile"); o.Code != exit.OK && !strings.Contains(o.Stderr, "already exists") {
 			return fmt.Errorf("%s", o.Stderr)
 		}
 		return nil

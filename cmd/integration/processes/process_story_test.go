@@ -156,7 +156,7 @@ func TestEveryAcknowledgedWriteSurvivesTheDeathOfAllNodes(t *testing.T) {
 		for _, p := range nodes {
 			urls = append(urls, p.Ready())
 		}
-		deleted := programtest.MustClient(t, urls[1], "token", "create", fleetServer, "deleted")
+		deleted := programtest.MustClient(t, urls[1], "token", "create", fleetServer+"/deleted")
 		programtest.MustClient(t, urls[2], "token", "revoke", fleetServer, "deleted")
 		c := startCreators(urls, 4)
 		c.wait(t, 100)
@@ -256,14 +256,14 @@ func TestAClusterIsBuiltAndRunByHand(t *testing.T) {
 	}
 	programtest.WaitGreen(t, url, 3)
 
-	bearer := programtest.MustClient(t, nodes[1].Ready(), "token", "create", fleetServer, "ci")
+	bearer := programtest.MustClient(t, nodes[1].Ready(), "token", "create", fleetServer+"/ci")
 	if !strings.HasPrefix(bearer, fleetServerMin) || strings.Contains(bearer, "\n") {
 		t.Errorf("token create prints %q", bearer)
 	}
 	if status, _, err := programtest.Send(http.MethodGet, nodes[2].Ready()+authenticate, bearer); err != nil || status != http.StatusOK {
 		t.Errorf("the token at another node: %v %d", err, status)
 	}
-	if o := programtest.Client(t, url, "token", "create", fleetServer, "ci"); o.Code != exit.Failed || !strings.Contains(o.Stderr, "already exists") {
+	if o := programtest.Client(t, url, "token", "create", fleetServer+"/ci"); o.Code != exit.Failed || !strings.Contains(o.Stderr, "already exists") {
 		t.Errorf("create again: %d %s", o.Code, o.Stderr)
 	}
 	if list := programtest.MustClient(t, url, "token", "list", fleetServer); !strings.Contains(list, "ci") {
@@ -303,8 +303,8 @@ func TestAClusterIsBuiltAndRunByHand(t *testing.T) {
 	if o := programtest.Client(t, url, "ready"); o.Code != exit.OK {
 		t.Errorf("ready: %d %s", o.Code, o.Stderr)
 	}
-	if ca := programtest.MustClient(t, url, "node", "ca"); !strings.Contains(ca, "BEGIN CERTIFICATE") {
-		t.Errorf("node ca: %s", ca)
+	if ca := programtest.MustClient(t, url, "ca", "cert"); !strings.Contains(ca, "BEGIN CERTIFICATE") {
+		t.Errorf("ca cert: %s", ca)
 	}
 	programtest.MustClient(t, nodes[1].Ready(), "node", "remove", "node2")
 	<-nodes[2].Gone

@@ -30,7 +30,7 @@ func startAutoGuard(t *testing.T, node, service, host, nameFlag string) autoGuar
 	process := programtest.NewProcess(t, filepath.Base(service))
 	url, tokenFile := "https://"+strings.Replace(process.HTTPAddress, "127.0.0.1", host, 1), filepath.Join(process.Dir, "token")
 	programtest.MustClient(t, node, "account", "create", service)
-	programtest.MustClient(t, node, "token", "create", service, "guard", "--output-file", tokenFile)
+	programtest.MustClient(t, node, "token", "create", service+"/guard", "--output-file", tokenFile)
 	programtest.MustClient(t, node, "service", "create", service, "--service-url", url, "--tls", "auto", "--public", "/hello")
 	process.Run(programtest.Command(t, "guard", service, "--url", node, "--token-file", tokenFile,
 		"--listen", process.HTTPAddress, "--tls", "auto", "--upstream", upstream.URL))

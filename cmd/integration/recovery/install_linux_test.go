@@ -193,7 +193,7 @@ func TestDamageThatTheRestartFindsIsRepaired(t *testing.T) {
 
 func TestASnapshotOfANewerLevelStillStopsANodeThatStartsAgain(t *testing.T) {
 	withFaults(t, func(t *testing.T, faults *disktest.Faults) {
-		level := 0
+		level := fsm.Level + 1
 		s := newSite(t, 3, func(o *node.Options) {
 			withSnapshots(o)
 			o.Level = level
@@ -204,7 +204,7 @@ func TestASnapshotOfANewerLevelStillStopsANodeThatStartsAgain(t *testing.T) {
 			s.must(os.RemoveAll(inData(n, "raft/"+stored)))
 		}
 		testkit.WriteFile(t, story.LogFile(n), emptyLog(t))
-		level = fsm.Level - 1
+		level = fsm.Level
 		faults.Fail(afterRename(n, once()))
 		n.Restart()
 

@@ -40,7 +40,7 @@ func TestRecoverAfterLosingTwoOfThreeMachines(t *testing.T) {
 		c := nodetest.Start(t, 3)
 		survivor, replaced := c.Nodes[0], c.Nodes[1]
 		admin := commandtest.OperatorAt(t, survivor)
-		bearer := nodetest.Bearer(admin.Value("token", "create", "elastic/fleet-server", "kept"))
+		bearer := nodetest.Bearer(admin.Value("token", "create", "elastic/fleet-server/kept"))
 		recoverSurvivor := func(flags ...string) commandtest.Outcome {
 			return commandtest.Jeton(t, nil, "", append([]string{"node", "recover",
 				"--config", story.ConfigOf(survivor, ""), "-E", "path.data=" + filepath.Join(survivor.Dir, "data")}, flags...)...)

@@ -150,26 +150,14 @@ func TestVerifyNamesTheKindsThatDifferAndNoDigest(t *testing.T) {
 
 func TestVerifyDuringAnUpgradeSaysToFinishIt(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		node  string // node0 creates the cluster, so it must not be the newest
-		level int
-		says  []string
-	}{
-		"from a release without comparisons": {"node0", fsm.IntegrityLevel - 1, []string{"upgrade", "node0", "HTTP 409"}},
-		"to a later feature level":           {"node2", fsm.Level + 1, []string{"node2 intact unchecked", "node2 was not verified", "finish the upgrade"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			testkit.Virtual(t, func(t *testing.T) {
-				cluster := nodetest.StartWith(t, 3, nodetest.Options{Tune: func(name string, o *node.Options) {
-					if name == c.node {
-						o.Level = c.level
-					}
-				}})
-				verifies(commandtest.OperatorAt(t, cluster.Nodes[1]), exit.Failed, c.says...)
-			})
-		})
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		cluster := nodetest.StartWith(t, 3, nodetest.Options{Tune: func(name string, o *node.Options) {
+			if name == "node2" { // node0 creates the cluster, so it must not be the newest
+				o.Level = fsm.Level + 1
+			}
+		}})
+		verifies(commandtest.OperatorAt(t, cluster.Nodes[1]), exit.Failed, "node2 intact unchecked", "node2 was not verified", "finish the upgrade")
+	})
 }
 
 func TestConcurrentVerificationsAllPass(t *testing.T) {

@@ -42,7 +42,7 @@ func (a applying) accepts(token string) bool {
 // as returns a caller that is a new account with the role.
 func (a applying) as(account, role string) applying {
 	a.Must("account", "create", account, "--role", role)
-	a.Env = []string{"JETON_URL=" + a.url, "JETON_TOKEN=" + a.Value("token", "create", account, "t")}
+	a.Env = []string{"JETON_URL=" + a.url, "JETON_TOKEN=" + a.Value("token", "create", account+"/t")}
 	return a
 }
 
@@ -125,15 +125,15 @@ accounts:
 	a.Has(a.Apply(file), exit.OK, "Plan: 3 to create", "Applied.")
 	a.Apply(file, "--check").Expect(a.T, exit.OK, unchanged, "")
 
-	trust := a.Value("trust", "show", "drift/ci", "main", "-o", "json")
+	trust := a.Value("trust", "show", "drift/ci/main", "-o", "json")
 	a.Must("account", "disable", "drift/ci")
-	a.Must("trust", "create", "drift/ci", "by-hand", "--issuer", "github", "--claim", "repository_id=7")
+	a.Must("trust", "create", "drift/ci/by-hand", "--issuer", "github", "--claim", "repository_id=7")
 	a.Has(a.Apply("roles: {auditor: {cluster: [read_security]}}"), exit.OK)
 	auditor := a.as("audit/ci", "auditor")
 	a.Has(auditor.Apply(file, "--check"), exit.Drift, "enabled: false -> true", "- trust drift/ci/by-hand")
 	a.Has(auditor.Apply(file, "--dry-run"), exit.Failed, "stdin:5: account drift/ci: action [")
 	a.Has(a.Apply(file), exit.OK, "Plan: 0 to create, 1 to update, 1 to delete.")
-	if now := a.Value("trust", "show", "drift/ci", "main", "-o", "json"); now != trust {
+	if now := a.Value("trust", "show", "drift/ci/main", "-o", "json"); now != trust {
 		a.Errorf("an unchanged trust was replaced:\n%s\n%s", trust, now)
 	}
 }
@@ -160,7 +160,7 @@ accounts:
 
 func pruningAsksFirst(a applying) {
 	a.Has(a.Apply("accounts: {prune/a: {}, prune/b: {trusts: {t: {issuer: github, claims: {repository_id: 1}}}}, prune-not/c: {}}"), exit.OK)
-	pruned, kept := a.Value("token", "create", "prune/b", "old"), a.Value("token", "create", "prune-not/c", "t")
+	pruned, kept := a.Value("token", "create", "prune/b/old"), a.Value("token", "create", "prune-not/c/t")
 	dir := a.TempDir()
 	testkit.WriteFile(a.T, filepath.Join(dir, "a.yml"), "accounts: {prune/a: {}}")
 	testkit.WriteFile(a.T, filepath.Join(dir, "b.yml"), "")

@@ -35,15 +35,15 @@ func TestATeamSeesItsBudgetAndIsWarnedBeforeItIsRefused(t *testing.T) {
 			}
 		}
 		expectWarnings(0, "account", "create", "shop/api")
-		expectWarnings(1, "token", "create", "shop/api", "a")
+		expectWarnings(1, "token", "create", "shop/api/a")
 		if shown := ann.Must("budget"); !strings.Contains(shown, "of 1kb (81%)") || strings.Contains(shown, "billing") {
 			t.Error(shown)
 		}
 		if status := admin.Must("status"); !strings.Contains(status, "the namespace [shop] uses 81% of its budget") {
 			t.Error(status)
 		}
-		ann.Jeton("token", "create", "shop/api", "b").Expect(t, exit.Failed, "", "raise the cluster setting [namespace.budget]")
-		expectWarnings(0, "token", "rotate", "shop/api", "a")
+		ann.Jeton("token", "create", "shop/api/b").Expect(t, exit.Failed, "", "raise the cluster setting [namespace.budget]")
+		expectWarnings(0, "token", "rotate", "shop/api/a")
 
 		admin.Must("settings", "set", "namespace.budget=3kb")
 		file := filepath.Join(t.TempDir(), "shop.yml")

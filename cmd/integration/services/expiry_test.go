@@ -21,7 +21,7 @@ func TestTemporaryAccessEndsAndEveryViewSaysWhy(t *testing.T) {
 		n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{story.AuditOn}}).Nodes[0]
 		admin := commandtest.Admin(t, n.URL())
 		admin.Must("account", "create", "ops/repair")
-		token := nodetest.Bearer(admin.Value("token", "create", "ops/repair", "t"))
+		token := nodetest.Bearer(admin.Value("token", "create", "ops/repair/t"))
 		calls := func(status int) {
 			story.WantStatus(t, status, n.Do(http.MethodGet, "/_jeton/check/shop/orders/admin", "", token), "the call of ops/repair")
 		}
@@ -93,14 +93,5 @@ func TestAnExpiryIsNeverReadAsSomethingElse(t *testing.T) {
 		admin.Has(admin.Apply(fmt.Sprintf(file, "2041-06-01T12:00:00Z"), "--dry-run"), exit.OK, "which widens access")
 		truncated, _, _ := strings.Cut(file, "        expires")
 		admin.Has(admin.Apply(truncated), exit.Failed, "cannot be removed")
-	})
-}
-
-func TestARuleCannotExpireWhileAMemberWouldIgnoreThat(t *testing.T) {
-	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
-		n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"node.max_feature_level=16"}}).Nodes[0]
-		admin := commandtest.Admin(t, n.URL())
-		admin.Has(admin.Do("service create shop/orders --rule", "incident: accounts=ops/* expires=4h"), exit.Failed, "needs a higher feature level")
 	})
 }

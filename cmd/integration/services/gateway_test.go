@@ -17,7 +17,7 @@ import (
 const gatewayMembers = `{"nodes":[{"http_address":"a.example:9200","state":"leader"},{"http_address":"b.example:9200","state":"silent"},{"http_address":"c.example:9200","state":"leaving"}]}`
 
 func gatewayArgs(more ...string) []string {
-	return append([]string{"gateway", "nginx", "--require", "account=apps/ci", "--service", "http://127.0.0.1:8080"}, more...)
+	return append([]string{"gateway", "nginx", "--require", "account=apps/ci", "--upstream", "http://127.0.0.1:8080"}, more...)
 }
 
 func TestGatewayUsesTheMembersThatStay(t *testing.T) {
@@ -81,7 +81,7 @@ func TestGatewayPrintsTheMatchingServicesAndSaysWhichItSkips(t *testing.T) {
 		if o := admin.Jeton("gateway", "nginx", "--services", "shop/*", "--services", "biling/*"); o.Code != exit.OK || !strings.Contains(o.Stderr, "warning: --services biling/* matches no service") {
 			t.Errorf("%+v", o)
 		}
-		if o := admin.Jeton("gateway", "nginx", "--require", "service=shop/ordres", "--service", "http://127.0.0.1:8080"); !strings.Contains(o.Stderr, "did you mean shop/orders?") {
+		if o := admin.Jeton("gateway", "nginx", "--require", "service=shop/ordres", "--upstream", "http://127.0.0.1:8080"); !strings.Contains(o.Stderr, "did you mean shop/orders?") {
 			t.Errorf("%+v", o)
 		}
 	})

@@ -64,7 +64,7 @@ func TestEveryKindOfRecordBehavesAlike(t *testing.T) {
 		}
 		teams := map[string]nodetest.Option{}
 		for _, team := range []string{"owners", "strangers"} {
-			teams[team] = nodetest.Bearer(admin.Value("token", "create", "teams/"+team, "ci"))
+			teams[team] = nodetest.Bearer(admin.Value("token", "create", "teams/"+team+"/ci"))
 		}
 
 		for _, kind := range resource.Kinds {
@@ -323,7 +323,7 @@ func TestATeamGrantsOnlyItsRolesThroughANewKind(t *testing.T) {
 		admin := commandtest.OperatorAt(t, c.Nodes[0])
 		admin.Must("role", "create", "owners", "--manage", "shop/*", "--may-grant", "read")
 		admin.Must("account", "create", "teams/shop", "--role", "owners")
-		team := nodetest.Bearer(admin.Value("token", "create", "teams/shop", "ci"))
+		team := nodetest.Bearer(admin.Value("token", "create", "teams/shop/ci"))
 
 		s := subject{t: t, cluster: c, kind: passes, name: resource.Name{"shop", "front"}}
 		s.expect("a role of the delegation", s.send(http.MethodPut, "", `{"tags": ["read"]}`, team), http.StatusOK)

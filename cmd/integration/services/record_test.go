@@ -100,7 +100,7 @@ func TestCommandsKeepTheFieldsOfANewerRelease(t *testing.T) {
 	for line, want := range map[string]string{
 		"account disable a/b":                          `{"enabled":false,` + newer + `,"roles":[]}`,
 		"account create a/b --replace --description d": `{"description":"d",` + newer + `,"roles":[]}`,
-		"trust create a/b t --replace --single-use":    `{"issuer":"i",` + newer + `,"single_use":true}`,
+		"trust create a/b/t --replace --single-use":    `{"issuer":"i",` + newer + `,"single_use":true}`,
 		"issuer create i --replace --audience a":       `{"audience":"a","jwks":{},` + newer + `}`,
 	} {
 		if o := commandtest.Jeton(t, []string{"JETON_URL=" + node.URL}, "", strings.Fields(line)...); o.Code != exit.OK {

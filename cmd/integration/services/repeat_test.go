@@ -90,7 +90,7 @@ func TestACommandThatFindsNothingToRevokeStillWarns(t *testing.T) {
 		for _, line := range []string{
 			"service create shop/catalog --replace --remove-rule web", "service delete shop/catalog",
 			"account disable mall/gone", "account delete mall/gone", "account delete mall/gone --force",
-			"token rotate shop/web gone", "token rotate mall/gone t", "trust delete shop/web gone",
+			"token rotate shop/web/gone", "token rotate mall/gone/t", "trust delete shop/web/gone",
 			"issuer refresh gone", "issuer delete gone", "role delete gone",
 		} {
 			w.Prints(w.Do(line), 1, catalogWarning)
@@ -147,7 +147,7 @@ func TestJSONOutputHasTheWarning(t *testing.T) {
 		w := newCatalog(t)
 		loseGuard(w)
 		for _, o := range []commandtest.Outcome{
-			w.Apply(narrowedFile, "-o", "json"), w.Do("token rotate shop/web t -o json"), w.Do("token revoke shop/web t -o json"),
+			w.Apply(narrowedFile, "-o", "json"), w.Do("token rotate shop/web/t -o json"), w.Do("token revoke shop/web t -o json"),
 		} {
 			var result struct {
 				Pending []struct {

@@ -19,7 +19,7 @@ func TestALiveServiceIsObservedAndThenProtected(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		w := commandtest.NewOperator(t).WithAccounts("shop/web", "shop/idle", "billing/report", "billing/audit")
-		w.Prints(w.Do("service create shop/orders --url https://orders.example --upstream http://127.0.0.1:8080 --observe"), exit.OK, "was created", "not protected")
+		w.Prints(w.Do("service create shop/orders --service-url https://orders.example --upstream http://127.0.0.1:8080 --observe"), exit.OK, "was created", "not protected")
 		w.Prints(w.Do("service create shop/orders --replace --forward-keys --public /healthz --description", "Takes: #orders",
 			"--rule", "reports: accounts=billing/* methods=GET paths=/invoices", "--rule", "idle: accounts=shop/idle"), exit.OK, "was merged with its previous settings")
 		w.Prints(w.Do("service list"), exit.OK, "shop/orders observe 2 https://orders.example http://127.0.0.1:8080 Takes")
@@ -97,11 +97,18 @@ func TestTheURLOfAServiceIsNeverTakenForThatOfTheNode(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		w, backend := commandtest.NewOperator(t), commandtest.NewStub(t, nil)
 		node := w.Node.URL()
-		w.Prints(w.Do("service --url", backend.URL, "create", "shop/a"), exit.OK, "was created")
-		w.Prints(w.Do("service create shop/b --url", node+"/"), exit.Usage, "cannot be that of Jeton")
+		w.Prints(w.Do("service create shop/a --service-url", backend.URL), exit.OK, "was created")
+		for _, line := range []string{
+			"service create shop/b --url URL", "service --url URL create shop/b", "--url URL service create shop/b",
+			"service create shop/a --replace --url=URL", "service update shop/a --url URL", "service update shop/a --observe --url=",
+			"service create shop/b --service-url https://b.example --node-url " + node + " --url URL",
+		} {
+			w.Prints(w.Do(strings.ReplaceAll(line, "URL", backend.URL)), exit.Usage, "--url is ambiguous", "--service-url", "--node-url")
+		}
+		w.Prints(w.Do("service create shop/b --service-url", node+"/"), exit.Usage, "cannot be that of Jeton")
 
 		w.Terminal = w.With("JETON_URL=" + backend.URL)
-		w.Prints(w.Do("service create shop/b --url", backend.URL), exit.Usage, "--node-url")
+		w.Prints(w.Do("service create shop/b --service-url", backend.URL), exit.Usage, "--node-url")
 		w.Prints(w.Do("service create shop/a --replace --upstream", backend.URL, "--node-url", node), exit.OK, "was merged with its previous settings")
 		w.FollowAdvice(w.Do("service show shop/c --url", node).Stderr)
 		w.Prints(w.Do("service list --node-url", node), exit.OK, "shop/a enforce 0 "+backend.URL, "shop/c enforce 0 - -")
@@ -146,11 +153,11 @@ func TestAChangeSaysWhomItCutsOff(t *testing.T) {
 	})
 }
 
-func TestAnAccountIsDeletedAtANodeWithoutDryRuns(t *testing.T) {
+func TestAnAccountIsDeletedWithoutADryRun(t *testing.T) {
 	t.Parallel()
-	for _, response := range []string{`400 {"error":"no handler found"}`, `403 {"error":"denied"}`, `409 {"error":"feature level"}`} {
-		old := commandtest.NewStub(t, map[string]string{"POST /_jeton/config/_check": response, "DELETE /_security/service/a/b": `{"found":true}`})
-		if o := old.Run(t, "account", "delete", "a/b"); o != (commandtest.Outcome{Code: exit.OK, Stdout: "a/b was deleted\n"}) {
+	for _, response := range []string{`403 {"error":"denied"}`, `404 {"error":"hidden by a proxy"}`} {
+		stub := commandtest.NewStub(t, map[string]string{"POST /_jeton/config/_check": response, "DELETE /_security/service/a/b": `{"found":true}`})
+		if o := stub.Run(t, "account", "delete", "a/b"); o != (commandtest.Outcome{Code: exit.OK, Stdout: "a/b was deleted\n"}) {
 			t.Errorf("%s: %+v", response, o)
 		}
 	}
@@ -205,7 +212,7 @@ func TestATeamAppliesItsSuggestion(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		w := commandtest.NewOperator(t).WithAccounts("a-b/c", "a/b-c")
-		w.Must("service", "create", "shop/orders", "--url", "https://orders.example", "--observe")
+		w.Must("service", "create", "shop/orders", "--service-url", "https://orders.example", "--observe")
 		w.Must("role", "create", "shop-admin", "--manage", "shop/*")
 		w.Must("user", "create", "ann", "--role", "shop-admin")
 		w.Terminal = w.As("ann", "a-new-password")

@@ -18,9 +18,9 @@ func TestATeamFindsAndRenewsItsExpiringTokens(t *testing.T) {
 		o := commandtest.OperatorAt(t, nodetest.Start(t, 1).Nodes[0])
 		o.Must("account", "create", "shop/api")
 		o.Must("account", "create", "shop/web")
-		o.Must("token", "create", "shop/api", "soon", "--expires", "2d")
-		o.Must("token", "create", "shop/api", "later", "--expires", "90d")
-		o.Must("token", "create", "shop/api", "never")
+		o.Must("token", "create", "shop/api/soon", "--expires", "2d")
+		o.Must("token", "create", "shop/api/later", "--expires", "90d")
+		o.Must("token", "create", "shop/api/never")
 		expect := func(want int, args ...string) {
 			t.Helper()
 			list := o.Must(append([]string{"token", "list", "--expiring", "30d"}, args...)...)
@@ -31,10 +31,10 @@ func TestATeamFindsAndRenewsItsExpiringTokens(t *testing.T) {
 		expect(1)
 		expect(1, "shop/api")
 		expect(0, "shop/web")
-		if got := o.Jeton("token", "rotate", "shop/api", "soon"); !strings.Contains(got.Stderr, "to extend the token") {
+		if got := o.Jeton("token", "rotate", "shop/api/soon"); !strings.Contains(got.Stderr, "to extend the token") {
 			t.Errorf("a rotation that does not renew: %s", got.Stderr)
 		}
-		if got := o.Jeton("token", "rotate", "shop/api", "soon", "--expires", "90d"); strings.Contains(got.Stderr, "warning") {
+		if got := o.Jeton("token", "rotate", "shop/api/soon", "--expires", "90d"); strings.Contains(got.Stderr, "warning") {
 			t.Errorf("a renewal: %s", got.Stderr)
 		}
 		expect(0)
@@ -54,7 +54,7 @@ func TestTheAuditLogTellsAnOldKeyFromItsReplacement(t *testing.T) {
 		const key = "sk_old_4f9a1c0b7d2e83a65b"
 		o.Must("account", "create", "shop/api")
 		o.Must("token", "import", testkit.TempFile(t, "account,name,value\nshop/api,a,"+key))
-		replacement := o.Value("token", "rotate", "shop/api", "a")
+		replacement := o.Value("token", "rotate", "shop/api/a")
 		for _, value := range []string{key, replacement} {
 			n.Do("GET", "/_jeton/auth?account=shop/*", "", nodetest.Header("Authorization", "Bearer "+value))
 		}

@@ -27,14 +27,14 @@ func TestATeamManagesItsNamespaceFromTheCommandLine(t *testing.T) {
 		admin.Jeton("user", "create", "ann", "--role", "shop-admn").Expect(t, exit.OK, "ann was created\n", "role shop-admn does not exist; did you mean shop-admin?")
 		admin.Must("user", "create", "ann", "--replace", "--role", "shop-admin")
 		admin.Must("account", "create", "billing/api")
-		admin.Must("token", "create", "billing/api", "theirs")
+		admin.Must("token", "create", "billing/api/theirs")
 
 		ann := admin.As("ann", "a-new-password")
 		ann.Jeton("account", "create", "shop/api", "--role", "shop-raed").Expect(t, exit.OK, "shop/api was created\n", "did you mean shop-read?")
 		ann.Jeton("account", "create", "shop/api", "--replace", "--role", "shop-read").Expect(t, exit.OK, "shop/api was merged with its previous settings\n", "")
 		ann.Jeton("account", "create", "shop/root", "--role", "superuser").Expect(t, exit.Failed, "", "because it may not grant the role [superuser] to [shop/root]")
-		ann.Jeton("token", "create", "billing/api", "mine").Expect(t, exit.Failed, "", "because the service account [billing/api] is not delegated to it")
-		for _, command := range []string{"token create shop/api a", "token rotate shop/api a", "token list shop/api", "token inspect shop/api", "account disable shop/api"} {
+		ann.Jeton("token", "create", "billing/api/mine").Expect(t, exit.Failed, "", "because the service account [billing/api] is not delegated to it")
+		for _, command := range []string{"token create shop/api/a", "token rotate shop/api/a", "token list shop/api", "token inspect shop/api", "account disable shop/api"} {
 			ann.Must(strings.Fields(command)...)
 		}
 		for _, list := range []string{ann.Must("account", "list", "--all"), ann.Must("token", "list")} {
@@ -57,7 +57,7 @@ func TestAuditGathersTheEventsOfAllNodes(t *testing.T) {
 		first := commandtest.OperatorAt(t, c.Nodes[0])
 		second := commandtest.OperatorAt(t, c.Nodes[1])
 		first.Must("account", "create", "apps/ci")
-		value := second.Value("token", "create", "apps/ci", "build")
+		value := second.Value("token", "create", "apps/ci/build")
 		c.Nodes[0].Do("GET", "/_jeton/nodes", "", nodetest.Bearer(value))
 		first.Must("token", "revoke", "apps/ci", "build")
 

@@ -40,8 +40,8 @@ func commandsLoseNoUpdate(a applying) {
 		a.Has(run(a, "trust create "+account+" t --issuer github --claim repository_id=1"), exit.OK)
 		a.Has(run(a, "trust create "+account+" t --replace --description first"), exit.OK, "was merged with its previous settings")
 	}
-	a.Has(run(after("trust create racing/ci t --replace --claim repository_id=2"), "trust create racing/ci t --replace --description mine"), exit.OK)
-	a.Has(run(a, "trust show racing/ci t -o json"), exit.OK, `"mine"`, `"repository_id": "2"`)
+	a.Has(run(after("trust create racing/ci/t --replace --claim repository_id=2"), "trust create racing/ci/t --replace --description mine"), exit.OK)
+	a.Has(run(a, "trust show racing/ci/t -o json"), exit.OK, `"mine"`, `"repository_id": "2"`)
 
 	a.Has(run(after("issuer create github --replace --audience theirs"), "issuer create github --replace --preset github"), exit.OK)
 	a.Has(run(a, "issuer show github -o json"), exit.OK, `"audience": "theirs"`)
@@ -55,22 +55,17 @@ func commandsLoseNoUpdate(a applying) {
 	a.Has(replacing, exit.OK, "racing was created")
 }
 
-// The node of the story supports conditions, so a proxy responds as earlier releases do: a node
-// without the configuration, and one whose cluster has such a member.
+// The proxy refuses the configuration, as a node does for a caller who may not read it.
 func commandsWorkWithoutConditions(a applying) {
-	a.Must("account", "create", "older/ci")
+	a.Must("account", "create", "blind/ci")
 	node := testkit.ReverseProxy(a.T, a.url)
-	for _, status := range []int{http.StatusBadRequest, http.StatusConflict} {
-		proxy := testkit.Serve(a.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Query().Has("if_match") || status == http.StatusBadRequest && r.URL.Path == "/_jeton/config" {
-				http.Error(w, `{"error":"not supported"}`, status)
-			} else {
-				node.ServeHTTP(w, r)
-			}
-		}))
-		older := a.at(proxy.URL)
-		a.Must("account", "enable", "older/ci")
-		older.Must("account", "disable", "older/ci")
-		a.Has(a.Jeton("account", "show", "older/ci", "-o", "json"), exit.OK, `"enabled": false`)
-	}
+	proxy := testkit.Serve(a.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/_jeton/config" {
+			http.Error(w, `{"error":"denied"}`, http.StatusForbidden)
+		} else {
+			node.ServeHTTP(w, r)
+		}
+	}))
+	a.at(proxy.URL).Must("account", "disable", "blind/ci")
+	a.Has(a.Jeton("account", "show", "blind/ci", "-o", "json"), exit.OK, `"enabled": false`)
 }

@@ -31,7 +31,7 @@ type certificate struct {
 func (c *calendar) addGuardToken(service string) {
 	c.setRoles("", service, nil)
 	name, id, now := spec.Name{Account: service, Name: "guard"}, c.newID(), c.now()
-	got := c.jeton(change{effect: func(s *spec.State) bool { return s.CreateToken(name, id, spec.TokenOptions{}, now) }}, "token", "create", service, name.Name, "-o", "json")
+	got := c.jeton(change{effect: func(s *spec.State) bool { return s.CreateToken(name, id, spec.TokenOptions{}, now) }}, "token", "create", service+"/"+name.Name, "-o", "json")
 	value := decode[struct{ Token struct{ Value string } }](got).Token.Value
 	c.guardTokens[service] = &credential{Credential: spec.Secret{ID: id}, label: "the token of the guard of " + service, value: value}
 }

@@ -71,7 +71,7 @@ func (e *estate) startCaller(h *holder) {
 	e.calls.Go(func() { // the timer of systemd
 		for sleep(timer, 30*time.Second) {
 			if !h.token.unattended() {
-				commandtest.Run(e.t, []string{"jeton", "token", "renew", "--file", h.token.path}, nil, &log, &log, e.allNodes())
+				commandtest.Run(e.t, []string{"jeton", "token", "renew", "--token-file", h.token.path}, nil, &log, &log, e.allNodes())
 			}
 		}
 	})

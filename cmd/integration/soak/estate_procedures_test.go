@@ -59,11 +59,11 @@ func (e *estate) rotateCA() {
 	e.jeton(change{about: nobody, effect: (*spec.State).BeginCARotation}, "ca", "rotate", "--prepare")
 	e.checkReadiness(false)
 	e.interlude()
-	e.distributeCA([]byte(e.operate("node", "ca").out))
+	e.distributeCA([]byte(e.operate("ca", "cert").out))
 	e.pass(70 * time.Second) // enrolled machines look for a new CA every minute
 	e.checkReadiness(true)
 	e.operate("ca", "rotate")
-	e.distributeCA([]byte(e.operate("node", "ca").out))
+	e.distributeCA([]byte(e.operate("ca", "cert").out))
 	for _, f := range e.tokenFiles() {
 		if f.enrolled && f.unattended() { // it has missed the new CA
 			e.locked(func() { f.readyAt = forever })

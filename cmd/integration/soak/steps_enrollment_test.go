@@ -22,11 +22,11 @@ func inviteMachine(r *run) {
 		o.EnrollWithin = pick(r, 10*time.Minute, time.Hour, 7*day)
 	}
 	c := change{by: r.owner(name.Account), about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool { return s.CreateToken(name, id, o, now) }}
-	args := []string{"token", "create", name.Account, name.Name}
+	args := []string{"token", "create", name.Account + "/" + name.Name}
 	if rotates {
 		o.Grace = pick(r, r.scale.grace...)
 		c.about, c.reduces, c.effect = spec.Subject{Account: name.Account}, true, func(s *spec.State) bool { return s.RotateToken(name, id, o, now) }
-		args = []string{"token", "rotate", name.Account, name.Name, "--grace", flagOf(o.Grace)}
+		args = []string{"token", "rotate", name.Account + "/" + name.Name, "--grace", flagOf(o.Grace)}
 	}
 	got := r.jeton(c, append(append(args, "--enroll", "--enroll-within", flagOf(o.EnrollWithin)), flagsOf(o)...)...)
 	if !got.ok {

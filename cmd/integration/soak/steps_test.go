@@ -121,7 +121,7 @@ func repeatRevocation(r *run) {
 // trespass lets a team try what only the other one may do.
 func trespass(r *run) {
 	args := pick(r,
-		[]string{"token", "create", "shop/web", "b"}, []string{"token", "revoke", "shop/web", "a"},
+		[]string{"token", "create", "shop/web/b"}, []string{"token", "revoke", "shop/web", "a"},
 		[]string{"account", "disable", "shop/web"}, []string{"service", "delete", "shop/orders"},
 		[]string{"service", "create", "shop/catalog", "--replace", "--rule", "b: accounts=billing/*"},
 		[]string{"account", "create", "billing/report", "--replace", "--role", "shop-admin"},

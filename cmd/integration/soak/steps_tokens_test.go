@@ -59,7 +59,7 @@ func createToken(r *run) {
 func (r *run) createToken(by string, name spec.Name, o spec.TokenOptions) {
 	id, now := r.newID(), r.now()
 	got := r.jeton(change{by: by, about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool { return s.CreateToken(name, id, o, now) }},
-		append([]string{"token", "create", name.Account, name.Name}, flagsOf(o)...)...)
+		append([]string{"token", "create", name.Account + "/" + name.Name}, flagsOf(o)...)...)
 	if got.ok {
 		r.hand(spec.Secret{ID: id}, got.out, "token "+name.Account+"/"+name.Name)
 	}
@@ -108,7 +108,7 @@ func (r *run) rotateToken(name spec.Name, o spec.TokenOptions) {
 	id, now := r.newID(), r.now()
 	got := r.jeton(change{by: r.owner(name.Account), about: spec.Subject{Account: name.Account}, reduces: true, effect: func(s *spec.State) bool {
 		return s.RotateToken(name, id, o, now)
-	}}, append([]string{"token", "rotate", name.Account, name.Name, "--grace", flagOf(o.Grace)}, flagsOf(o)...)...)
+	}}, append([]string{"token", "rotate", name.Account + "/" + name.Name, "--grace", flagOf(o.Grace)}, flagsOf(o)...)...)
 	if got.ok {
 		r.hand(spec.Secret{ID: id}, got.out, "token "+name.Account+"/"+name.Name)
 	}
@@ -138,7 +138,7 @@ func (r *run) renew(holder *credential) {
 	got := r.perform("jeton token renew, with "+holder.label, change{about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool {
 		return s.RenewToken(holder.Credential.(spec.Secret), id, now)
 	}}, func() reply {
-		got := r.command("", "token", "renew", "--file", file)
+		got := r.command("", "token", "renew", "--token-file", file)
 		value, err := os.ReadFile(file)
 		r.must(err)
 		got.ok, got.out = string(value) != holder.value, string(value)

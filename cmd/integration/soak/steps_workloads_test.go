@@ -74,7 +74,7 @@ func putTrust(r *run) {
 
 func (r *run) putTrust(by string, name spec.Name, t spec.Trust) {
 	t.ID = r.newID()
-	args := []string{"trust", "create", name.Account, name.Name, "--replace", "--issuer", "platform", "--claim", "sub=" + t.Subject,
+	args := []string{"trust", "create", name.Account + "/" + name.Name, "--replace", "--issuer", "platform", "--claim", "sub=" + t.Subject,
 		fmt.Sprint("--single-use=", t.SingleUse), "--description=" + t.Description}
 	if t.Only != nil {
 		args = append(args, "--role", strings.Join(t.Only, ","))
@@ -93,7 +93,7 @@ func (r *run) putTrust(by string, name spec.Name, t spec.Trust) {
 func deleteTrust(r *run) {
 	name := r.trustName()
 	r.jeton(change{by: r.owner(name.Account), about: spec.Subject{Account: name.Account}, revokes: true, reduces: true,
-		effect: func(s *spec.State) bool { return s.DeleteTrust(name) }}, "trust", "delete", name.Account, name.Name)
+		effect: func(s *spec.State) bool { return s.DeleteTrust(name) }}, "trust", "delete", name.Account+"/"+name.Name)
 }
 
 func startWorkload(r *run) {

@@ -22,7 +22,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 		done := func(stdout string, args ...string) { t.Helper(); run(args...).Expect(t, exit.OK, stdout, "") }
 		fails := func(stderr string, args ...string) { t.Helper(); run(args...).Expect(t, exit.Failed, "", stderr) }
 
-		fails("account apps/ci does not exist; check the name in 'jeton account list', or create it with: jeton account create apps/ci", "token", "create", "apps/ci", "build")
+		fails("account apps/ci does not exist; check the name in 'jeton account list', or create it with: jeton account create apps/ci", "token", "create", "apps/ci/build")
 		fails("account apps/ci does not exist", "token", "list", "apps/ci")
 		fails("account apps/ci does not exist", "token", "list", "apps/ci", "--unused", "90d")
 		fails("account apps/ci does not exist", "token", "inspect", "apps/ci")
@@ -41,15 +41,15 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 			t.Errorf("all accounts:\n%s", all)
 		}
 
-		run("token", "create", "apps/ci", "build", "--expires", "10").Expect(t, exit.Usage, "", `invalid value "10" for --expires: must be a duration such as 90d`)
-		created := run("token", "create", "apps/ci", "build", "--expires", "10d")
+		run("token", "create", "apps/ci/build", "--expires", "10").Expect(t, exit.Usage, "", `invalid value "10" for --expires: must be a duration such as 90d`)
+		created := run("token", "create", "apps/ci/build", "--expires", "10d")
 		created.Expect(t, exit.OK, created.Stdout, "created apps/ci/build, which expires 2")
 		bearer := strings.TrimSpace(created.Stdout)
 		expectStatus := func(want int, bearer string) {
 			t.Helper()
 			story.WantStatus(t, want, admin.Node.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(bearer)), "the token")
 		}
-		fails("token apps/ci/build already exists; give it a new secret with: jeton token rotate apps/ci/build", "token", "create", "apps/ci", "build")
+		fails("token apps/ci/build already exists; give it a new secret with: jeton token rotate apps/ci/build", "token", "create", "apps/ci/build")
 		expectStatus(http.StatusOK, bearer)
 		if o := run("status"); o.Code != exit.OK || !strings.Contains(o.Stdout, "and its leader is node0\n") || !strings.Contains(o.Stdout, "tokens that expire within 30 days:\n") || !strings.Contains(o.Stdout, "\napps/ci/build ") {
 			t.Errorf("status: %+v", o)
@@ -63,13 +63,13 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 		}
 		done("apps/ci was enabled\n", "account", "enable", "apps/ci")
 
-		rotated := run("token", "rotate", "apps/ci", "build", "--grace", "1h")
+		rotated := run("token", "rotate", "apps/ci/build", "--grace", "1h")
 		rotated.Expect(t, exit.OK, rotated.Stdout, "rotated apps/ci/build, which expires 2")
 		expectStatus(http.StatusOK, bearer)
 		expectStatus(http.StatusOK, strings.TrimSpace(rotated.Stdout))
-		admin.Must("token", "rotate", "apps/ci", "build", "--grace", "0")
+		admin.Must("token", "rotate", "apps/ci/build", "--grace", "0")
 		expectStatus(http.StatusUnauthorized, bearer)
-		fails("token apps/ci/gone does not exist; check the name in 'jeton token list', or create it with: jeton token create apps/ci/gone", "token", "rotate", "apps/ci", "gone")
+		fails("token apps/ci/gone does not exist; check the name in 'jeton token list', or create it with: jeton token create apps/ci/gone", "token", "rotate", "apps/ci/gone")
 		done("NAME  NODES  EXPIRES  LAST USED  PREVIOUS SECRET UNTIL  GIVEN TO\n", "token", "list", "--unused", "90d")
 
 		fails("account apps/ci has the tokens build; to delete it with them: jeton account delete apps/ci --force", "account", "delete", "apps/ci")

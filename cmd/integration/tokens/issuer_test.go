@@ -37,7 +37,7 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 			}
 		}
 
-		const create = "trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push"
+		const create = "trust create apps/deploy/main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push"
 		done("issuer create github --preset github --jwks-file "+keys, "github was created\n", "")
 		fails("issuer create github --preset github --jwks-file "+keys, "issuer github already exists; change it with")
 		fails("issuer create other --preset github --jwks-file "+ca, "a key set must be a JSON object")
@@ -48,9 +48,9 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		admin.Must("settings", "set", "oauth.issuer=https://jeton.example")
 		done(create, "apps/deploy/main was created\n", "")
 		fails(create, "already exists; change it with")
-		fails("trust create apps/deploy all --issuer github --claim sub=repo:acme*", "would admit strangers")
-		done("trust create apps/deploy tags --issuer github --claim repository=acme/shop --claim ref=refs/tags/*", "apps/deploy/tags was created\n", "match [repository_id] too")
-		done("trust create apps/deploy main --replace --role deploy --single-use", "apps/deploy/main was merged with its previous settings\n", "does not have the role deploy")
+		fails("trust create apps/deploy/all --issuer github --claim sub=repo:acme*", "would admit strangers")
+		done("trust create apps/deploy/tags --issuer github --claim repository=acme/shop --claim ref=refs/tags/*", "apps/deploy/tags was created\n", "match [repository_id] too")
+		done("trust create apps/deploy/main --replace --role deploy --single-use", "apps/deploy/main was merged with its previous settings\n", "does not have the role deploy")
 
 		const trusts = "" +
 			"TRUST             ISSUER  ROLES   LAST USED  CLAIMS\n" +
@@ -59,7 +59,7 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		done("trust list", trusts, "")
 		shows("account show apps/deploy", trusts)
 		shows("trust list apps/deploy --unused 90d -o json", `"trusts": []`)
-		shows("trust show apps/deploy main", "claim        repository_id=42\n", "single use   yes\n")
+		shows("trust show apps/deploy/main", "claim        repository_id=42\n", "single use   yes\n")
 		shows("issuer show github", "audience     https://jeton.example\n", issuer.KeyID(), "trusts       2\n")
 
 		done("issuer create own --issuer-url "+issuer.URL+" --allow-private-addresses", "own was created\n", "warning: the leader")
@@ -72,10 +72,10 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 
 		fails("account delete apps/deploy", "has trusts; list the trusts with: jeton trust list apps/deploy")
 		fails("issuer delete github", "jeton issuer delete github --force")
-		done("trust delete apps/deploy tags", "apps/deploy/tags was deleted\n", "")
-		fails("trust delete apps/deploy tags", "trust apps/deploy/tags does not exist")
+		done("trust delete apps/deploy/tags", "apps/deploy/tags was deleted\n", "")
+		fails("trust delete apps/deploy/tags", "trust apps/deploy/tags does not exist")
 		done("issuer delete github --force", "github was deleted\n", "")
-		fails("trust show apps/deploy main", "does not exist")
+		fails("trust show apps/deploy/main", "does not exist")
 		done("account delete apps/deploy", "apps/deploy was deleted\n", "")
 	})
 }
@@ -84,9 +84,9 @@ func TestMistakesWithIssuersAndTrustsAreFoundBeforeAnyRequest(t *testing.T) {
 	a := commandtest.NewStub(t, nil)
 	for line, want := range map[string]string{
 		"issuer create a --preset forgejo":                          "give the issuer's address as --issuer-url",
-		"trust create apps/ci a --issuer b":                         "at least one --claim",
-		"trust create apps/ci a --issuer b --claim sub":             "must have the form NAME=VALUE",
-		"trust create apps/ci a --issuer b --claim a=1 --claim a=2": "create a trust for each alternative",
+		"trust create apps/ci/a --issuer b":                         "at least one --claim",
+		"trust create apps/ci/a --issuer b --claim sub":             "must have the form NAME=VALUE",
+		"trust create apps/ci/a --issuer b --claim a=1 --claim a=2": "create a trust for each alternative",
 	} {
 		a.Run(t, strings.Fields(line)...).Expect(t, exit.Usage, "", want)
 	}

@@ -13,18 +13,15 @@ import (
 	"jeton/node/nodetest"
 )
 
-// withoutFilters returns the URL of a proxy that refuses the parameters that release 0.7.0 lacks, in its words.
+// withoutFilters returns the URL of a proxy that drops the parameters that narrow a list.
 func withoutFilters(t *testing.T, n *nodetest.Node) string {
 	forward := testkit.ReverseProxy(t, n.URL())
 	return testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		query := r.URL.Query()
 		for _, name := range []string{"match", "expires_within", "or_at_risk", "service"} {
-			if r.URL.Query().Has(name) {
-				w.Header().Set("Content-Type", "application/json")
-				w.WriteHeader(http.StatusBadRequest)
-				fmt.Fprintf(w, `{"error":{"type":"illegal_argument_exception","reason":"request [%s] contains unrecognized parameter: [%s]"},"status":400}`, r.URL.Path, name)
-				return
-			}
+			query.Del(name)
 		}
+		r.URL.RawQuery = query.Encode()
 		forward.ServeHTTP(w, r)
 	})).URL
 }

@@ -4,9 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -45,8 +43,8 @@ func TestOldKeysMoveInAndAreRotatedAway(t *testing.T) {
 			gateway("", sent, http.StatusOK)
 			gateway("&users=true", sent, http.StatusOK)
 		}
-		o.Must("token", "rotate", "shop/api", "k1")
-		o.Must("token", "rotate", "shop/api", "k2", "--grace", "0")
+		o.Must("token", "rotate", "shop/api/k1")
+		o.Must("token", "rotate", "shop/api/k2", "--grace", "0")
 		o.Must("token", "revoke", "shop/api", "k3")
 		if list := o.Must("token", "list", "--imported"); strings.Count(list, "shop/api/") != 598 || !strings.Contains(list, "shop/api/k1 ") {
 			t.Error(list)
@@ -64,7 +62,7 @@ func TestALeakedValueIsEnoughToFindAndRevokeIt(t *testing.T) {
 		n := c.Nodes[0]
 		o := commandtest.OperatorAt(t, n)
 		o.Must("account", "create", "shop/api")
-		previous, current := o.Must("token", "create", "shop/api", "a"), o.Must("token", "rotate", "shop/api", "a")
+		previous, current := o.Must("token", "create", "shop/api/a"), o.Must("token", "rotate", "shop/api/a")
 		var pair struct {
 			Access  string `json:"access_token"`
 			Refresh string `json:"refresh_token"`
@@ -126,21 +124,6 @@ func TestAnImportNamesWhatItIgnores(t *testing.T) {
 		o.Jeton("token", "import", testkit.TempFile(t, "account;name;value\n"+row)).Expect(t, exit.OK, "0 imported, 1 unchanged, 0 skipped\n", "warning: row 2: the key keeps the fewer roles")
 		o.Jeton("token", "import", testkit.TempFile(t, "account;name;value;expires\n"+row+"2030-01-01")).Expect(t, exit.Failed, "", "row 2: the key is already imported, but expires later")
 	})
-}
-
-// An earlier release refuses unknown fields, and the wording of its error does not matter.
-func TestANodeThatCannotImportRolesIsNamed(t *testing.T) {
-	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), `"roles"`) {
-			w.WriteHeader(http.StatusBadRequest)
-		}
-		_, _ = io.WriteString(w, "{}")
-	}))
-	defer older.Close()
-	file := testkit.TempFile(t, "account,name,value,roles\nshop/api,old,kq3Zr8Lm2Xw9Tb5Nc7Vd1Hf6,viewer\n")
-	commandtest.Jeton(t, nil, "", "token", "import", file, "--url", older.URL).Expect(t, exit.Failed, "", "cannot import the column roles")
-	refusing := commandtest.NewStub(t, map[string]string{"POST /_security/service/_import": `400 {"error":{"reason":"another cause"}}`})
-	refusing.Run(t, "token", "import", file).Expect(t, exit.Failed, "", "another cause (HTTP 400)")
 }
 
 func TestAKeyThatWasJustUsedNeverLooksUnused(t *testing.T) {

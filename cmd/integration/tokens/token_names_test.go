@@ -38,7 +38,7 @@ func TestShowRefusesASecretInPlaceOfAName(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		admin := commandtest.NewOperator(t).WithAccounts("shop/web")
-		admin.Exits(exit.Usage, "token show shop/web "+admin.Tokens["shop/web"], "secret")
+		admin.Exits(exit.Usage, "token show shop/web/"+admin.Tokens["shop/web"], "secret")
 	})
 }
 

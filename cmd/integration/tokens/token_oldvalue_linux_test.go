@@ -26,7 +26,7 @@ func TestOnATerminalARotationAsksBeforeItRevokesAValueInUse(t *testing.T) {
 			{"t1 --yes", "n\n", exit.OK, 0},
 		} {
 			terminal := commandtest.PTYWithInput(t, step.typed)
-			code := commandtest.Run(t, strings.Fields("jeton token rotate shop/api "+step.args), terminal, io.Discard, terminal, env)
+			code := commandtest.Run(t, strings.Fields("jeton token rotate shop/api/"+step.args), terminal, io.Discard, terminal, env)
 			if inUse := strings.Count(o.Must("token", "list"), "(in use)"); code != step.code || inUse != step.inUse {
 				t.Errorf("%+v: exit code %d, and %d values in use", step, code, inUse)
 			}

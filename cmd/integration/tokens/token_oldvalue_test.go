@@ -21,8 +21,8 @@ func withOldValuesInUse(t *testing.T, tokens int) (commandtest.Operator, *nodete
 	o.Must("account", "create", "shop/api")
 	for i := range tokens {
 		name := fmt.Sprint("t", i)
-		old := o.Value("token", "create", "shop/api", name)
-		o.Must("token", "rotate", "shop/api", name)
+		old := o.Value("token", "create", "shop/api/"+name)
+		o.Must("token", "rotate", "shop/api/"+name)
 		n.Do("GET", "/_jeton/auth?account=shop/*", "", nodetest.Bearer(old))
 	}
 	testkit.Eventually(t, "the uses of the old values", func() bool {
@@ -45,14 +45,14 @@ func TestAnOldValueInUseIsWarnedAbout(t *testing.T) {
 			}
 		}
 
-		got := o.Jeton("token", "rotate", "shop/api", "t0")
+		got := o.Jeton("token", "rotate", "shop/api/t0")
 		if got.Code != exit.OK || strings.Contains(got.Stderr, "the previous secret works") || !strings.Contains(got.Stderr, "warning: the secret that is now revoked was last used") {
 			t.Errorf("a second rotation in a script: %+v", got)
 		}
-		if got = o.Jeton("token", "rotate", "shop/api", "t0"); strings.Contains(got.Stderr, "warning") || !strings.Contains(got.Stderr, "is now revoked") {
+		if got = o.Jeton("token", "rotate", "shop/api/t0"); strings.Contains(got.Stderr, "warning") || !strings.Contains(got.Stderr, "is now revoked") {
 			t.Errorf("a rotation that revokes an unused value: %+v", got)
 		}
-		if got = o.Jeton("token", "rotate", "shop/api", "t0", "--grace", "0"); !strings.Contains(got.Stderr, "and so is the secret from the last rotation") {
+		if got = o.Jeton("token", "rotate", "shop/api/t0", "--grace", "0"); !strings.Contains(got.Stderr, "and so is the secret from the last rotation") {
 			t.Errorf("a rotation that revokes both values: %+v", got)
 		}
 		if status := o.Must("status"); strings.Contains(status, "in use") {

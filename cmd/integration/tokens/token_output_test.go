@@ -33,10 +33,10 @@ func TestAnOutputFileIsReplacedOnlyByANewValue(t *testing.T) {
 	if err := os.WriteFile(file, []byte("the old value\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	a.Run(t, "token", "create", "elastic/fleet-server", "t", "--output-file", file).Expect(t, exit.Failed, "", "jeton: token elastic/fleet-server/t already exists")
+	a.Run(t, "token", "create", "elastic/fleet-server/t", "--output-file", file).Expect(t, exit.Failed, "", "jeton: token elastic/fleet-server/t already exists")
 	expectOnlyFile(t, file, "the old value\n")
 
-	a.Run(t, "token", "rotate", "elastic/fleet-server", "t", "--expires", "90d", "--output-file", file).Expect(t, exit.OK, "", "rotated elastic/fleet-server/t\n")
+	a.Run(t, "token", "rotate", "elastic/fleet-server/t", "--expires", "90d", "--output-file", file).Expect(t, exit.OK, "", "rotated elastic/fleet-server/t\n")
 	expectOnlyFile(t, file, "AAEAAWVs+/x\n")
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 && runtime.GOOS != "windows" {
 		t.Errorf("%v, %v", info, err)
@@ -81,7 +81,7 @@ func TestRolesNarrowANewToken(t *testing.T) {
 		"":     {`{"roles":[]}`, "created"}, // an unset variable must not give all roles
 		"reed": {`{"roles":["reed"]}`, "warning: apps/ci does not have the role reed"},
 	} {
-		o := a.Run(t, "token", "create", "apps/ci", "t", "--role", role)
+		o := a.Run(t, "token", "create", "apps/ci/t", "--role", role)
 		creation := a.Requests[len(a.Requests)-2] // the last request asks whether the account is disabled
 		if o.Code != exit.OK || !strings.Contains(o.Stderr, want.stderr) || !strings.HasSuffix(creation, want.body) {
 			t.Errorf("--role %q: %+v after %s", role, o, creation)

@@ -17,7 +17,7 @@ func TestACreatedTokenIsAloneOnStdout(t *testing.T) {
 		"POST " + story.Credentials + "/token/token1": answer,
 		"POST " + story.Credentials + "/token":        answer,
 	})
-	a.Run(t, "token", "create", "elastic/fleet-server", "token1").Expect(t, exit.OK, "AAEAAWVs+/x\n", "created elastic/fleet-server/token1\n")
+	a.Run(t, "token", "create", "elastic/fleet-server/token1").Expect(t, exit.OK, "AAEAAWVs+/x\n", "created elastic/fleet-server/token1\n")
 	a.Run(t, "token", "create", "elastic/fleet-server").Expect(t, exit.OK, "AAEAAWVs+/x\n", "created elastic/fleet-server/token1\n")
 	a.Run(t, "token", "create", "elastic/fleet-server", "-o", "json").Expect(t, exit.OK, `{
   "created": true,
@@ -36,7 +36,7 @@ func TestTheNodeDecidesAboutATimeOfZero(t *testing.T) {
 	const refused = `400 {"error":{"type":"illegal_argument_exception","reason":"too short"}}`
 	a := commandtest.NewStub(t, map[string]string{"POST /_jeton/join_token": refused, "GET /_security/service/_credentials": refused})
 	for command, want := range map[string]string{
-		"node join-token --ttl 0":           `POST /_jeton/join_token {"ttl":"0"}`,
+		"node join-token --expires 0":       `POST /_jeton/join_token {"ttl":"0"}`,
 		"token list --imported --unused 1m": "GET /_security/service/_credentials?imported=true&unused_for=1m",
 	} {
 		a.Run(t, strings.Fields(command)...).Expect(t, exit.Failed, "", "too short (HTTP 400)")
@@ -52,8 +52,8 @@ func TestTheNodeDecidesAboutATimeOfZero(t *testing.T) {
 func TestATimeOfZeroDoesNotTurnIntoTheDefault(t *testing.T) {
 	a := commandtest.NewStub(t, map[string]string{"POST " + story.Credentials + "/token/t/_rotate": `{"rotated":true,"token":{"name":"t","value":"v"}}`})
 	a.Run(t, "token", "create", "elastic/fleet-server", "--expires", "0").Expect(t, exit.Failed, "", "must be greater than zero")
-	a.Run(t, "token", "rotate", "elastic/fleet-server", "t", "--grace", "-1").Expect(t, exit.Failed, "", "must not be negative")
-	a.Run(t, "token", "rotate", "elastic/fleet-server", "t", "--grace", "0").Expect(t, exit.OK, "v\n", "rotated")
+	a.Run(t, "token", "rotate", "elastic/fleet-server/t", "--grace", "-1").Expect(t, exit.Failed, "", "must not be negative")
+	a.Run(t, "token", "rotate", "elastic/fleet-server/t", "--grace", "0").Expect(t, exit.OK, "v\n", "rotated")
 	if want := "POST " + story.Credentials + `/token/t/_rotate {"grace_period":"0"}`; len(a.Requests) != 1 || a.LastRequest() != want {
 		t.Errorf("requests %q", a.Requests)
 	}

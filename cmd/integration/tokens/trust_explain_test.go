@@ -27,7 +27,7 @@ func TestAnAdministratorFindsOutWhyAJobCannotLogIn(t *testing.T) {
 			"settings set oauth.issuer=https://jeton.example",
 			"account create apps/deploy",
 			"issuer create ci --issuer-url https://ci.example --jwks-file " + file("keys.json", string(issuer.JWKS())),
-			"trust create apps/deploy main --issuer ci --claim repository_id=42 --claim ref=refs/heads/main",
+			"trust create apps/deploy/main --issuer ci --claim repository_id=42 --claim ref=refs/heads/main",
 		} {
 			admin.Must(strings.Fields(line)...)
 		}
