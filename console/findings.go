@@ -15,7 +15,7 @@ func (c *console) assess(facts finding.Facts) finding.Report {
 		return func(millis int64) string { return time.UnixMilli(millis).UTC().Format(layout) }
 	}
 	command := func(command, flags string, operands ...string) string {
-		return remedy.Spelled(remedy.Command{Command: command, Flags: flags, Operands: operands}).String()
+		return remedy.Command{Command: command, Flags: flags, Operands: operands}.String()
 	}
 	facts.Now = c.Now()
 	report := finding.Assess(facts, finding.Style{Command: command, Minute: format("2006-01-02 15:04 UTC"), Hour: format("in the hour from 2006-01-02 15:04 UTC")})

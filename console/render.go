@@ -102,7 +102,6 @@ func parseLayout(now func() time.Time) *template.Template {
 		"enroll":        remedy.Enroll,
 		"reenroll":      remedy.Reenroll,
 		"repair":        remedy.Repair,
-		"spelled":       remedy.Spelled,
 		"commandWith":   shell.CommandWithFlags,
 		"quote":         shell.Quote,
 		// Long lists are folded.

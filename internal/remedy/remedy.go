@@ -8,7 +8,10 @@ import (
 )
 
 // String returns the command for copying into a shell.
-func (c Command) String() string { return shell.CommandWithFlags(c.Command, c.Flags, c.Operands...) }
+func (c Command) String() string {
+	c = Spelled(c)
+	return shell.CommandWithFlags(c.Command, c.Flags, c.Operands...)
+}
 
 // Spelled returns the command as the manual writes it. The API has an account and a name as two operands,
 // and nodes of 0.9.0 send "jeton node ca". The jeton command refuses both spellings.

@@ -114,7 +114,7 @@ func (c *Client) Command(command, flags string, operands ...string) string {
 	if rest, ok := strings.CutPrefix(own, "--url "); ok && (command == "jeton service create" || command == "jeton service update") {
 		own = "--node-url " + rest
 	}
-	return remedy.Spelled(remedy.Command{Command: command, Flags: strings.TrimSpace(flags + " " + own), Operands: operands}).String()
+	return remedy.Command{Command: command, Flags: strings.TrimSpace(flags + " " + own), Operands: operands}.String()
 }
 
 // Each passes the elements of a list of c.API to yield, as they arrive.
