@@ -50,7 +50,7 @@ func headerOf(resp *http.Response, err error) http.Header {
 func isShed(err error) bool { return headerOf(nil, err)[overloadedHeader] != nil }
 
 // isPrompt reports whether a node has just responded to a request, and is keeping up with its work. A response is
-// also slow if the client's own machine is overloaded, or the node is too old to say that it is late.
+// also slow if the client's own machine is overloaded.
 func isPrompt(resp *http.Response, err error, sent time.Time) bool {
 	h := headerOf(resp, err)
 	return h != nil && h[lateHeader] == nil && h[overloadedHeader] == nil && time.Since(sent) < farthest

@@ -17,8 +17,7 @@ import (
 	"jeton/internal/system/localfile"
 )
 
-// rememberedFile says where the person has signed in last. It lies beside the sessions, so their format stays
-// the one that earlier releases read and write.
+// rememberedFile says where the person has signed in last. It lies beside the sessions.
 const rememberedFile = "latest.json"
 
 // remembered is the content of rememberedFile.
