@@ -62,7 +62,7 @@ func orByNames(p *cli.Program, f *cli.ClientFlags, cmd *cobra.Command) *cobra.Co
 }
 
 // checkPermitted finds a forbidden account before the first batch is revoked. It revokes a random name in each
-// account, which changes nothing, and which nodes of every release authorize like a real name.
+// account, which changes nothing, and which nodes authorize like a real name.
 func (l nameList) checkPermitted(ctx context.Context, c *cli.Client) error {
 	ctx = jetonclient.WithPending(ctx, func(jetonclient.Pending) {})
 	var probes nameList
