@@ -163,7 +163,7 @@ func TestAnUpgradedClusterOnlyWarnsUntilTheBudgetIsSet(t *testing.T) {
 	testkit.Long(t)
 	n := newWorld(t).node()
 	n.bootstrapAtFirstLevel(n.world.Secret(password))
-	for _, level := range []int{4, fsm.BudgetLevel} {
+	for _, level := range []int{4, fsm.Level} {
 		n.propose(&fsm.RaiseLevel{Level: level, Members: []string{n.Member.ID}})
 	}
 	n.putRole("shop-admin", delegating(`"shop/*"`, ``))
@@ -214,7 +214,7 @@ func TestTheAccessTokensOfANamespaceAreBounded(t *testing.T) {
 		expectPermitted(t, err)
 		callers = append(callers, who)
 	}
-	login := func(who Identity) error { return second(n.CreateAccessToken(t.Context(), who, nil)) }
+	login := func(who Identity) error { return second(n.CreateAccessTokenFor(t.Context(), who, AccessRequest{})) }
 	fill(t, func(i int) error { return login(callers[i%2]) })
 	expectPermitted(t, login(callers[2]))
 
