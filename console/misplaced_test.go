@@ -33,7 +33,7 @@ func TestNoPageRepeatsAMisplacedToken(t *testing.T) {
 				return nil
 			}
 		}
-		fields := strings.Fields("account user role roles shown token description cluster days hours enabled q action show page next username other sort about name since until issuer trust claims url audience jwks jwks_url ca preset application privileges resources manage grant jwt value sealed service rule method path methods paths allow allow_accounts accounts people other_methods expires until")
+		fields := strings.Fields("account user role roles shown token description cluster days hours enabled q action show page next username other sort about name since until issuer trust claims url audience jwks jwks_url ca preset application privileges resources manage grant jwt value sealed service rule method path methods paths accounts people other_methods expires until")
 		for i, pattern := range console.Patterns() {
 			method, path, _ := strings.Cut(pattern, " ")
 			name := strings.NewReplacer("/_console/", "", "{$}", "", "{other...}", "x//"+secret).Replace(path)

@@ -246,8 +246,6 @@ func TestEachMistakeHasItsPlace(t *testing.T) {
 		wantMistakeAt(t, page, `name="url"`)
 		s.ann.expect(400, `id="mistake-outage"`)(status, page)
 
-		status, page = s.ann.send("change-service", append(form, rules("url|web|||")...)...)
-		s.ann.expect(400, `role="alert">The rule [url]: [accounts]`)(status, page)
 		s.kim.expect(403, `role="alert">You may not do that.`)(s.kim.send("change-service", with(s.kim.editForm(), "url=https://orders.example")...))
 	})
 }

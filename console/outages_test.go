@@ -24,7 +24,7 @@ func TestARevocationWarnsAboutAGuardThatHasVanished(t *testing.T) {
 		// This guard takes a lease, and leaves without giving up its callers.
 		session := s.Do("POST", orders+"/_lease", `{"level":5,"floor":0}`, own).JSON(t)["session"]
 		renew := func(end bool) nodetest.Answer {
-			return s.Do("POST", orders+"/_lease", fmt.Sprintf(`{"session":%q,"floor":0,"end":%t}`, session, end), own)
+			return s.Do("POST", orders+"/_lease", fmt.Sprintf(`{"session":%q,"floor":0,"end":%t,"leaving":%[2]t}`, session, end), own)
 		}
 		testkit.Eventually(t, "the guard has outage time", func() bool { return renew(false).JSON(t)["outage"] != nil })
 		connected := regexp.MustCompile(`"id":"(\w+)"`).FindStringSubmatch(s.Do("GET", "/_jeton/fleet", "").Body)[1]

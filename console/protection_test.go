@@ -20,8 +20,8 @@ func TestASavedServiceWarnsAboutForeignSyntaxAndLostLimits(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		kim := newShop(t, `{"allow":{"web":{"accounts":["shop/web"],"methods":["GET"]}}}`).kim
-		kim.expect(200, "no longer limited by [methods]")(kim.send("change-service", append(kim.editForm(), rules("web|shop/web|||")...)...))
-		kim.expect(200, "as in shop/*")(kim.send("create-service", append(rules("web|shop/.*|||"), "service=shop/cart", "mode=enforce")...))
-		kim.expect(200, "as in shop/*")(kim.open("service?service=shop/cart"))
+		kim.expect(200, "no longer limited by [methods]")(kim.send(changeRule, kim.ruleForm(changeRule, "web", "methods=")...))
+		kim.expect(200, "as in shop/*")(kim.send(changeRule, kim.ruleForm(changeRule, "web", "accounts=shop/.*")...))
+		kim.expect(200, "as in shop/*")(kim.open(ordersPage))
 	})
 }

@@ -64,16 +64,6 @@ func (p *person) editForm() []string {
 	return fieldsOf(regexp.MustCompile(`<(input|select)[^>]* disabled[^>]*>`).ReplaceAllString(page, ""))
 }
 
-// rules returns the repeated fields with which a form can replace all rules. Each row is NAME|ACCOUNTS|ROLES|METHODS|PATHS.
-func rules(rows ...string) (fields []string) {
-	for _, row := range rows {
-		for i, value := range strings.Split(row, "|") {
-			fields = append(fields, []string{"allow", "allow_accounts", "allow_roles", "allow_methods", "allow_paths"}[i]+"="+value)
-		}
-	}
-	return fields
-}
-
 func TestATeamEditsRulesAndKeepsWhatOnlyAdministratorsSet(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -81,25 +71,23 @@ func TestATeamEditsRulesAndKeepsWhatOnlyAdministratorsSet(t *testing.T) {
 		"allow":{"odd":{"roles":["a,b"],"paths":["/a,b","/c"]}}}`)
 		kim := s.kim
 		kim.expect(200, `value="https://orders.example" disabled`)(kim.open(ordersPage))
-		odd := rules(`odd||"a,b"||"/a,b", /c`)
-		opened := append(kim.editForm(), odd...)
+		opened := kim.editForm()
 		kim.expect(200, "was saved.")(kim.send("change-service", opened...))
-		if now := append(kim.editForm(), odd...); !slices.Equal(now, opened) {
+		if now := kim.editForm(); !slices.Equal(now, opened) {
 			t.Errorf("a form that was left alone changed %q into %q", opened, now)
 		}
 		kim.expect(403, "url")(kim.send("change-service", with(opened, "url=https://other.example")...))
-		for row, fault := range map[string]string{
-			"|shop/web|||": "A rule has no name.", "odd|shop/web|||": "Two rules have the name", "web|||GET|": "must name [accounts] or [roles]",
-			"web|shop/web||get|": "HTTP method in capitals", "web||" + s.web + "||": "looks like a token",
+		web := kim.ruleForm(changeRule, "", "name= web ", "accounts=shop/web, billing/*", "methods=GET")
+		for field, fault := range map[string]string{
+			"accounts=": "must name [accounts] or [roles]", "other_methods=get": "HTTP method in capitals", "roles=" + s.web: "looks like a token",
 		} {
-			status, page := kim.send("change-service", append(slices.Clone(opened), rules(row)...)...)
-			kim.expect(400, fault)(status, page)
-			kim.expect(400, `value="https://orders.example" disabled`)(status, page)
+			kim.expect(400, fault)(kim.send(changeRule, with(web, field)...))
 		}
-		kim.expect(200, "was saved.")(kim.send("change-service", slices.Concat(opened, rules(" web |shop/web, billing/*||GET|"), []string{"delete_allow=0"})...))
+		kim.expect(200, "Rule web was added.")(kim.send(changeRule, web...))
+		kim.expect(200, "Rule odd was deleted.")(kim.confirm("delete-rule-of-service", "service=shop/orders", "rule=odd"))
 		s.stores(`"allow":{"web":{"accounts":["billing/*","shop/web"],"methods":["GET"]}}`, "https://orders.example", "127.0.0.1:8080", `"forward_keys":true`)
 
-		kim.expect(200, "was created.")(kim.send("create-service", append(rules("web|shop/web|||"), "service=shop/cart", "mode=enforce")...))
+		kim.expect(200, "was created.")(kim.send("create-service", "service=shop/cart", "mode=enforce"))
 		s.ann.expect(200, "was saved.")(s.ann.send("change-service", with(s.ann.editForm(), "forward_keys=")...))
 		s.stores(`"forward_keys":false`)
 	})
@@ -200,6 +188,6 @@ func TestARuleForPeopleIsShownExplainedAndKept(t *testing.T) {
 		kim.expect(200, "The rule [oncall] admits")(kim.send("explain-service", "service=shop/orders", "people=employee, shop-oncall", "method=get", "path=/"))
 		kim.expect(200, "was saved.")(kim.send("change-service", kim.editForm()...))
 		s.stores(`"oncall":{"people":["shop-oncall"]}`)
-		kim.expect(400, "give the accounts a separate rule")(kim.send("change-service", with(kim.editForm(), "allow=oncall", "allow_people=shop-oncall", "allow_accounts=shop/web")...))
+		kim.expect(400, "give the accounts a separate rule")(kim.send(changeRule, kim.ruleForm(changeRule, "oncall", "accounts=shop/web")...))
 	})
 }

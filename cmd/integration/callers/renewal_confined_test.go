@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"strings"
 	"testing"
 
 	"jeton/client"
@@ -122,20 +121,6 @@ func TestAConfinedTokenIsUselessAnywhereElse(t *testing.T) {
 		for _, services := range [][]string{{""}, {"orders"}, {"shop/*"}, {"shop/orders", "shop/other"}} {
 			form := url.Values{"grant_type": {"client_credentials"}, "service": services}
 			story.WantStatus(t, http.StatusBadRequest, post("/oauth2/token", form, "Bearer "+secrets["shop/web"]), fmt.Sprint(services))
-		}
-	})
-}
-
-func TestTheClientNoticesANodeThatIgnoresTheService(t *testing.T) {
-	testkit.Virtual(t, func(t *testing.T) {
-		older := testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			fmt.Fprint(w, `{"access_token":"wide","token_type":"Bearer","expires_in":1200}`)
-		}))
-		jeton, err := client.New(client.Config{URL: older.URL, Dialer: testkit.Machine(t)})
-		must(t, err)
-		token, err := jeton.Login(t.Context(), client.Login{Account: "shop/web", Token: client.Static("secret"), Service: "shop/orders"})
-		if token.Value != "" || err == nil || !strings.Contains(err.Error(), "upgrade") {
-			t.Errorf("got %+v, %v", token, err)
 		}
 	})
 }

@@ -91,7 +91,7 @@ func checkOutputFlag(t *testing.T, command string, f *pflag.Flag) {
 	if shown := strings.TrimSuffix(cli.Placeholder(f), "|csv"); shown != "text|json" || f.Shorthand != "o" || f.DefValue != "text" {
 		t.Errorf("%s has -%s %s with the default %s, want -o text|json", command, f.Shorthand, shown, f.DefValue)
 	}
-	for _, word := range []string{"json", "text", "table"} {
+	for _, word := range []string{"json", "text"} {
 		if err := f.Value.Set(word); err != nil {
 			t.Errorf("%s -o %s: %v", command, word, err)
 		}

@@ -39,7 +39,7 @@ func TestAChangeWithoutAConfirmationIsNoSuccess(t *testing.T) {
 		a := commandtest.NewStub(t, map[string]string{"DELETE /_security/user/kim": response})
 		a.Run(t, "user", "delete", "kim").Expect(t, exit.Failed, "", want)
 	}
-	overtaken := commandtest.NewStub(t, map[string]string{"GET /_security/role/r": "404 {}", "PUT /_security/role/r": `{"role":{"created":false}}`})
+	overtaken := commandtest.NewStub(t, map[string]string{"GET /_security/role/r": "404 {}", "GET /_jeton/config": "403 {}", "PUT /_security/role/r": `{"role":{"created":false}}`})
 	overtaken.Run(t, "role", "create", "r").Expect(t, exit.Failed, "", "another request created the same name")
 	unreachable := commandtest.NewStub(t, map[string]string{"GET /_jeton/nodes": `{"nodes":[{"name":"node0","http_address":"127.0.0.1:1"}]}`})
 	unreachable.Run(t, "token", "inspect", "apps/ci", "--all-nodes").Expect(t, exit.Failed, "", "no node answered")

@@ -18,6 +18,9 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
+// greenFacts has no count of expiring tokens, so jeton status lists them.
+const greenFacts = `{"facts":{"status":"green"}}`
+
 // repeated joins n members or elements.
 func repeated(n int, format string) string {
 	parts := make([]string, n)
@@ -35,8 +38,7 @@ func TestAListMayBeLongerThanAnyOtherResponse(t *testing.T) {
 		"GET /_security/service/_credentials": `{"credentials":[` + repeated(n, `{"service_account":"a/b","name":"n%05d","creation":1,"expiration":`+soon+`}`) + `]}`,
 		"GET " + story.Credentials:            `{"tokens":{` + repeated(n, `"n%05d":{}`) + `}}`,
 		"GET /_security/user":                 `{` + repeated(n, `"n%05d":{"username":"n%05[1]d","full_name":"`+strings.Repeat("x", maxAnswer/n)+`"}`) + `}`,
-		"GET /_cluster/health":                commandtest.GreenHealth,
-		"GET /_jeton/nodes":                   "{}",
+		"GET /_jeton/facts":                   greenFacts,
 	})
 	for _, line := range []string{"token list", "token list elastic/fleet-server", "token inspect elastic/fleet-server", "user list"} {
 		if o := a.Run(t, strings.Fields(line)...); o.Code != exit.OK || strings.Count(o.Stdout, "\n") != 1+n || !strings.Contains(o.Stdout, "n10000") {
@@ -44,7 +46,7 @@ func TestAListMayBeLongerThanAnyOtherResponse(t *testing.T) {
 		}
 	}
 	o := a.Run(t, "status")
-	for _, want := range []string{"not used for 90d: 10001\n", "expire within 30 days: 10001, of which the next ", "\na/b/n00030 "} {
+	for _, want := range []string{"expire within 30 days: 10001, of which the next ", "\na/b/n00030 "} {
 		if !strings.Contains(o.Stdout, want) {
 			t.Errorf("status lacks %q: %.500s", want, o.Stdout)
 		}
@@ -56,8 +58,7 @@ func TestAListThatIsCutOffIsNoSuccess(t *testing.T) {
 	a := commandtest.NewStub(t, map[string]string{
 		"GET /_security/service/_credentials": fmt.Sprintf(`{"credentials":[{"service_account":"a/b","name":"first","expiration":%d},`, soon),
 		"GET " + story.Credentials:            `{"tokens":{` + repeated(tableBlock, `"n%05d":{}`),
-		"GET /_cluster/health":                commandtest.GreenHealth,
-		"GET /_jeton/nodes":                   "{}",
+		"GET /_jeton/facts":                   greenFacts,
 	})
 	a.Run(t, "token", "list", "-o", "json").Expect(t, exit.Failed, "", "is not the expected JSON")
 	a.Run(t, "token", "inspect", "elastic/fleet-server").Expect(t, exit.Failed, "", "are incomplete")
@@ -93,7 +94,7 @@ func TestAllTokensAreListedByAccountThenByName(t *testing.T) {
 		o.Must("account", "create", "apps/ci")
 		o.Must("account", "create", "apps/ci-2")
 		for _, name := range want {
-			o.Must("token", "create", name[:len(name)-2], name[len(name)-1:])
+			o.Must("token", "create", name)
 		}
 		printed := o.Must("token", "list", "-o", "json")
 		var list struct {

@@ -12,7 +12,8 @@ func TestHelpMentionsDashesOnlyWhereANameCouldFollow(t *testing.T) {
 	for line, want := range map[string]bool{
 		"gateway nginx": false, "service show shop/orders": false, "proxy shop/orders=8001": false, "guard shop/orders": false,
 		"token revoke apps/ci/build": false, "export shop": false, "settings set a=b": false, "completion bash": false,
-		"token revoke apps/ci": true, "token create apps/ci": true, "trust delete apps/ci": true, "service-tokens delete elastic/kibana": true,
+		"token create apps/ci": false, "trust delete apps/ci": false,
+		"token revoke apps/ci": true, "service-tokens delete elastic/kibana": true,
 	} {
 		if note := commandtest.NewTerminal(t).Succeeds(line + " --help").Stderr; strings.Contains(note, "dash") != want {
 			t.Errorf("%s --help: %q", line, note)

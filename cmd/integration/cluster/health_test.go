@@ -147,8 +147,8 @@ func TestHealthThatIsNotReachedInTimeIsAFailure(t *testing.T) {
 
 func TestStatusNamesTheUnreachableVotersWhenThePasswordCannotBeChecked(t *testing.T) {
 	a := commandtest.NewStub(t, map[string]string{
-		"GET /_cluster/health": `503 {"error":{"type":"master_not_discovered_exception","reason":"no leader of the cluster could be reached in time"},"status":503}`,
-		"GET /readyz":          `503 {"error":{"type":"master_not_discovered_exception","reason":"node1 and node2 do not answer"},"status":503}`,
+		"GET /_jeton/facts": `503 {"error":{"type":"master_not_discovered_exception","reason":"no leader of the cluster could be reached in time"},"status":503}`,
+		"GET /readyz":       `503 {"error":{"type":"master_not_discovered_exception","reason":"node1 and node2 do not answer"},"status":503}`,
 	})
 	a.Run(t, "status").Expect(t, exit.Failed, "", "node1 and node2 do not answer")
 }

@@ -100,7 +100,6 @@ func TestMembersAreChangedByName(t *testing.T) {
 		"POST /_jeton/nodes/node1/_promote": ok,
 		"POST /_jeton/nodes/node1/_demote":  ok,
 		"POST /_jeton/leadership/_transfer": ok,
-		"GET /_jeton/ca":                    `{"certificate":"-----BEGIN CERTIFICATE-----\n"}`,
 	})
 	tests := []struct {
 		args                    []string
@@ -112,7 +111,6 @@ func TestMembersAreChangedByName(t *testing.T) {
 		{[]string{"leave"}, "the node at " + a.URL + " is leaving the cluster and will stop\n", "the guards and proxies were not checked", "POST /_jeton/nodes/_local/_leave"},
 		{[]string{"transfer-leadership"}, "leadership was transferred\n", "", "POST /_jeton/leadership/_transfer"},
 		{[]string{"transfer-leadership", "node1"}, "leadership was transferred\n", "", `POST /_jeton/leadership/_transfer {"node":"node1"}`},
-		{[]string{"ca"}, "-----BEGIN CERTIFICATE-----\n", "", "GET /_jeton/ca"},
 	}
 	for _, test := range tests {
 		a.Run(t, append([]string{"node"}, test.args...)...).Expect(t, exit.OK, test.stdout, test.stderr)

@@ -172,7 +172,7 @@ func TestAnOutputFileIsUnchangedAfterAFailure(t *testing.T) {
 		"POST " + story.Credentials + "/token/t": created, "POST " + story.Credentials + "/token/t/_rotate": created,
 	}).URL
 	for _, verb := range []string{"create", "rotate"} {
-		c := faultyCommand{line: "token " + verb + " elastic/fleet-server t --output-file DIR/t --yes", files: map[string]string{"t": "old"}, url: url}
+		c := faultyCommand{line: "token " + verb + " elastic/fleet-server/t --output-file DIR/t --yes", files: map[string]string{"t": "old"}, url: url}
 		c.sweep(t, func(r faultyRun) { r.agrees(r.file("t") == "AAEAAWVs+/x\n", r.file("t") == "old") })
 	}
 }

@@ -29,7 +29,7 @@ func TestAMistakeInARoleFileIsNamedWithItsLine(t *testing.T) {
 }
 
 func TestARoleFileMayBeUTF16(t *testing.T) {
-	a := commandtest.NewStub(t, map[string]string{"GET /_security/role/r": "404 {}", "PUT /_security/role/r": `{"role":{"created":true}}`})
+	a := commandtest.NewStub(t, map[string]string{"GET /_security/role/r": "404 {}", "GET /_jeton/config": "403 {}", "PUT /_security/role/r": `{"role":{"created":true}}`})
 	file := "\xff\xfe"
 	for _, c := range []byte("{\r\n\"cluster\": [\"monitor\"]}\r\n") {
 		file += string([]byte{c, 0})
