@@ -95,7 +95,7 @@ func TestGatewayTakesTheTokenHeaderAndTheSchemeFromTheServicesRecord(t *testing.
 		if a := admin.Node.Do(http.MethodPut, "/_jeton/service/shop/git", record); a.Status != http.StatusOK {
 			t.Fatal(a.Body)
 		}
-		for _, which := range [][]string{{"--services", "shop/*"}, {"--require", "service=shop/git", "--service", "http://git.internal:8080"}} {
+		for _, which := range [][]string{{"--services", "shop/*"}, {"--require", "service=shop/git", "--upstream", "http://git.internal:8080"}} {
 			o := admin.Jeton(append([]string{"gateway", "nginx", "--listen", "8000", "--trusted-proxies", "10.0.0.0/8", "--resolver", "192.0.2.53"}, which...)...)
 			for _, want := range []string{`"service=shop/git&token_header=Private-Token"`, "10.0.0.0/8 trusted;", "_https;", "resolver 192.0.2.53:53;"} {
 				if !strings.Contains(o.Stdout, want) {

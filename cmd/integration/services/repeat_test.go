@@ -37,7 +37,7 @@ func loseGuard(w commandtest.Operator) {
 	}
 	session := fmt.Sprintf(`,"session":%q`, send("").JSON(w.T)["session"])
 	testkit.Eventually(w.T, "the guard has outage time", func() bool { return send(session).JSON(w.T)["outage"] != nil })
-	send(session + `,"end":true`)
+	send(session + `,"end":true,"leaving":true`)
 }
 
 func holdsEverywhere(w commandtest.Operator, o commandtest.Outcome) {
