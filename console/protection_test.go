@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"slices"
 	"testing"
 
 	"jeton/internal/testing/testkit"
@@ -20,7 +21,8 @@ func TestASavedServiceWarnsAboutForeignSyntaxAndLostLimits(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		kim := newShop(t, `{"allow":{"web":{"accounts":["shop/web"],"methods":["GET"]}}}`).kim
-		kim.expect(200, "no longer limited by [methods]")(kim.send(changeRule, kim.ruleForm(changeRule, "web", "methods=")...))
+		unticked := slices.DeleteFunc(kim.ruleForm(changeRule, "web"), func(field string) bool { return field == "methods=GET" })
+		kim.expect(200, "no longer limited by [methods]")(kim.send(changeRule, unticked...))
 		kim.expect(200, "as in shop/*")(kim.send(changeRule, kim.ruleForm(changeRule, "web", "accounts=shop/.*")...))
 		kim.expect(200, "as in shop/*")(kim.open(ordersPage))
 	})
