@@ -97,7 +97,7 @@ func (e *estate) deliver(f *tokenFile) {
 		args, c.effect = []string{"token", "create"}, func(s *spec.State) bool { return s.CreateToken(f.name, id, spec.TokenOptions{}, now) }
 	}
 	e.locked(func() { f.earlier, f.secret, f.readyAt = append(f.earlier, f.secret), spec.Secret{ID: id}, forever })
-	args = append(args, f.name.Account, f.name.Name, "--renewable", "--expires", flagOf(tokenLifetime))
+	args = append(args, f.name.Account+"/"+f.name.Name, "--renewable", "--expires", flagOf(tokenLifetime))
 	if f.enrolled {
 		e.perform("jeton "+strings.Join(args, " ")+" --enroll | jeton enroll", c, func() reply {
 			got := e.command("", append(args, "--enroll")...)

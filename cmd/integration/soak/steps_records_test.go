@@ -183,7 +183,7 @@ func (r *run) drawEdit(service string) (e edit) {
 		e.reduces = func(spec.Service) bool { return !on }
 	case 10:
 		url := map[bool]string{true: urlOf(service)}[on || r.oneIn(2)]
-		e = set("url", url, func(s *spec.Service) { s.URL = url })
+		e = set("service-url", url, func(s *spec.Service) { s.URL = url })
 		e.reserved = true
 	case 11:
 		header := map[bool]string{true: "Api-Token"}[on]
