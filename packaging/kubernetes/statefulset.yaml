@@ -76,7 +76,6 @@ spec:
               value: /var/lib/jeton/data
             - name: ELASTIC_PASSWORD_FILE
               value: /run/secrets/jeton/elastic_password
-            # Not in jeton.yml, where an older release would refuse them.
             - name: JETON_KUBERNETES_STATEFUL_SET
               value: jeton
             - name: JETON_KUBERNETES_CA_CONFIG_MAP

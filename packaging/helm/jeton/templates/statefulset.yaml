@@ -81,7 +81,6 @@ spec:
               value: /var/lib/jeton/data
             - name: ELASTIC_PASSWORD_FILE
               value: /run/secrets/jeton/elastic_password
-            # Not in jeton.yml, where an older release would refuse them.
             - name: JETON_KUBERNETES_STATEFUL_SET
               value: {{ $name }}
             {{- if not $tls }}
