@@ -13,6 +13,9 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"jeton/client/dnscache"
+	"jeton/client/sleep"
 )
 
 // checkConnections makes t verify the cluster of each new connection, if the Location names a cluster. A company's CA
@@ -47,7 +50,7 @@ func (l *nodeList) checkConnections(t *http.Transport) {
 }
 
 // checkingDial sends the check on the new connection itself, because one name can lead to several servers.
-func (l *nodeList) checkingDial(scheme string, dial dialFunc) dialFunc {
+func (l *nodeList) checkingDial(scheme string, dial dnscache.DialFunc) dnscache.DialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		ctx = context.WithValue(ctx, pinKey{l}, l.allowed(ctx)) // the node may leave the list during the dial
 		ctx, cancel := context.WithTimeout(ctx, 2*connectTimeout)
@@ -86,7 +89,7 @@ func (l *nodeList) checkCluster(ctx context.Context, scheme, address string, sen
 	}
 	req, _ := http.NewRequestWithContext(ctx, http.MethodGet, nodes[i].String()+"/_jeton/login/info", nil) // parseNode has accepted the URL
 	resp, err := send(req)
-	for err == nil && resp.Header[overloadedHeader] != nil && sleep(ctx, retryPause) { // a new connection would add load
+	for err == nil && resp.Header[overloadedHeader] != nil && sleep.For(ctx, retryPause) { // a new connection would add load
 		_ = resp.Body.Close()
 		resp, err = send(req)
 	}

@@ -8,7 +8,9 @@ import (
 	"io"
 	"strings"
 	"unicode/utf16"
-	"unicode/utf8"
+
+	"jeton/client/busyfile"
+	"jeton/client/tokentext"
 )
 
 // A Secret is a token or a password. Packages fmt, log/slog and encoding/json show it as
@@ -45,7 +47,7 @@ func File(path string) Source {
 			return "", err
 		}
 		var token Secret
-		if text, _, err = tokenIn(text); err == nil {
+		if text, _, err = tokentext.Find(text); err == nil {
 			token, err = oneToken(text)
 		}
 		if err != nil {
@@ -79,9 +81,10 @@ func oneToken(text string) (Secret, error) {
 
 const maxFile = 4 << 20
 
-// readText reads a file as editors and shells save it: in UTF-8 or UTF-16, and with any line endings.
+// readText reads a file as editors and shells save it: in UTF-8, or in UTF-16 with a byte order mark, and
+// with any line endings.
 func readText(path string) (string, error) {
-	file, err := openWhenFree(path)
+	file, err := busyfile.Open(path)
 	if err != nil {
 		return "", err
 	}
@@ -95,14 +98,16 @@ func readText(path string) (string, error) {
 	}
 	text := string(data)
 	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-		// UTF-16 begins with a byte order mark, or else with a character of which one byte is zero.
-		if len(data) >= 2 && (order.Uint16(data) == 0xFEFF || order.Uint16(data) < utf8.RuneSelf) {
+		if len(data) >= 2 && order.Uint16(data) == 0xFEFF {
 			units := make([]uint16, len(data)/2)
 			for i := range units {
 				units[i] = order.Uint16(data[2*i:])
 			}
 			text = string(utf16.Decode(units))
 		}
+	}
+	if strings.Contains(text, "\x00") {
+		return "", fmt.Errorf("%s has NUL bytes, so it may be UTF-16 without a byte order mark, UTF-32 or binary data: save it as UTF-8 text", path)
 	}
 	return plainText.Replace(text), nil
 }

@@ -6,21 +6,21 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"jeton/client/tokentext"
 )
 
 var errControl = errors.New("has a control character")
 
 // Lines is a file with one entry of the form KEY:VALUE on each line, in any encoding and with
-// any line ends that Decode accepts. An edit returns a new Lines, and keeps the encoding, the
-// comments and every byte of the other lines.
+// any line ends that Decode accepts. An edit returns a new Lines, and keeps the line ends, the
+// comments and the other lines.
 //
 // A comment begins with a '#' at the start of a line, or with white space and '#' after the
 // colon. Any other '#' is part of a name.
 type Lines struct {
-	text     string
-	encoding encoding
-	broken   *EncodingError
-	isName   func(string) bool
+	text   string
+	isName func(string) bool
 }
 
 // Line is one line of Lines.
@@ -35,11 +35,7 @@ type Line struct {
 }
 
 // NewLines returns the lines of a file's content.
-func NewLines(data []byte) Lines {
-	var l Lines
-	l.text, l.encoding, l.broken = toUTF8(data)
-	return l
-}
+func NewLines(data []byte) Lines { return Lines{text: toUTF8(data)} }
 
 // WithNames is for files whose values are names, separated by commas. A name for which
 // isName is true is not cut off at a comment, so that a user may be called "build #2".
@@ -48,13 +44,9 @@ func (l Lines) WithNames(isName func(string) bool) Lines {
 	return l
 }
 
-// All returns the lines. A file that cannot be decoded has a single line, with the error.
+// All returns the lines.
 func (l Lines) All() iter.Seq[Line] {
 	return func(yield func(Line) bool) {
-		if l.broken != nil {
-			yield(Line{Number: l.broken.Line, Err: l.broken.Err})
-			return
-		}
 		for number, rest := 1, l.text; rest != ""; number++ {
 			line := Line{Number: number}
 			line.raw, line.end, rest = cutLine(rest)
@@ -78,13 +70,13 @@ func cutLine(text string) (line, end, rest string) {
 }
 
 func (l Lines) split(raw string) (entry, comment string, err error) {
-	entry = trimBlanks(raw)
+	entry = tokentext.TrimBlanks(raw)
 	if entry == "" || entry[0] == '#' {
 		return "", "", nil
 	}
 	if colon := strings.IndexByte(entry, ':'); colon >= 0 {
 		whole := entry
-		entry = trimBlanks(whole[:l.endOfValue(whole, colon+1)])
+		entry = tokentext.TrimBlanks(whole[:l.endOfValue(whole, colon+1)])
 		comment = whole[len(entry):]
 	}
 	if err := checkEncoding(entry); err != nil {
@@ -107,7 +99,7 @@ func (l Lines) endOfValue(line string, start int) int {
 		item, _, _ := strings.Cut(line[start:], ",")
 		longest := 0
 		for end := at - start; end < len(item) && end <= maxName; {
-			if end = commentAt(item, end+1); l.isName(trimBlanks(item[:end])) {
+			if end = commentAt(item, end+1); l.isName(tokentext.TrimBlanks(item[:end])) {
 				longest = end
 			}
 		}
@@ -137,12 +129,6 @@ func commentAt(line string, from int) int {
 	return len(line)
 }
 
-// trimBlanks removes surrounding characters that an editor does not show. A byte order mark
-// is one of them, because concatenated files have one in the middle.
-func trimBlanks(text string) string {
-	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' || unicode.IsSpace(r) || r == '\uFEFF' || r == '\u200B' })
-}
-
 // Rewrite replaces each entry with the result of change. If that is "", it removes the line,
 // except for its comment.
 func (l Lines) Rewrite(change func(entry string) string) Lines {
@@ -158,7 +144,7 @@ func (l Lines) Rewrite(change func(entry string) string) Lines {
 		case entry != "":
 			text.WriteString(entry + line.comment + line.end)
 		case line.comment != "":
-			text.WriteString(trimBlanks(line.comment) + line.end)
+			text.WriteString(tokentext.TrimBlanks(line.comment) + line.end)
 		}
 	}
 	l.text = text.String()
@@ -178,9 +164,9 @@ func (l Lines) Append(entry string) Lines {
 	return l
 }
 
-// Bytes returns the content in its original encoding. Callers must not write back a file
-// that has a line with an error.
-func (l Lines) Bytes() []byte { return l.encoding.encode(l.text) }
+// Bytes returns the content as UTF-8 without a byte order mark. Callers must not write back a
+// file that has a line with an error.
+func (l Lines) Bytes() []byte { return []byte(l.text) }
 
 // IsEntry reports whether a line with this text is read as exactly this entry.
 func IsEntry(text string) bool {
