@@ -17,7 +17,7 @@ import (
 const gatewayMembers = `{"nodes":[{"http_address":"a.example:9200","state":"leader"},{"http_address":"b.example:9200","state":"silent"},{"http_address":"c.example:9200","state":"leaving"}]}`
 
 func gatewayArgs(more ...string) []string {
-	return append([]string{"gateway", "nginx", "--require", "account=apps/ci", "--service", "http://127.0.0.1:8080"}, more...)
+	return append([]string{"gateway", "nginx", "--require", "account=apps/ci", "--upstream", "http://127.0.0.1:8080"}, more...)
 }
 
 func TestGatewayUsesTheMembersThatStay(t *testing.T) {
@@ -81,7 +81,7 @@ func TestGatewayPrintsTheMatchingServicesAndSaysWhichItSkips(t *testing.T) {
 		if o := admin.Jeton("gateway", "nginx", "--services", "shop/*", "--services", "biling/*"); o.Code != exit.OK || !strings.Contains(o.Stderr, "warning: --services biling/* matches no service") {
 			t.Errorf("%+v", o)
 		}
-		if o := admin.Jeton("gateway", "nginx", "--require", "service=shop/ordres", "--service", "http://127.0.0.1:8080"); !strings.Contains(o.Stderr, "did you mean shop/orders?") {
+		if o := admin.Jeton("gateway", "nginx", "--require", "service=shop/ordres", "--upstream", "http://127.0.0.1:8080"); !strings.Contains(o.Stderr, "did you mean shop/orders?") {
 			t.Errorf("%+v", o)
 		}
 	})
@@ -95,7 +95,7 @@ func TestGatewayTakesTheTokenHeaderAndTheSchemeFromTheServicesRecord(t *testing.
 		if a := admin.Node.Do(http.MethodPut, "/_jeton/service/shop/git", record); a.Status != http.StatusOK {
 			t.Fatal(a.Body)
 		}
-		for _, which := range [][]string{{"--services", "shop/*"}, {"--require", "service=shop/git", "--service", "http://git.internal:8080"}} {
+		for _, which := range [][]string{{"--services", "shop/*"}, {"--require", "service=shop/git", "--upstream", "http://git.internal:8080"}} {
 			o := admin.Jeton(append([]string{"gateway", "nginx", "--listen", "8000", "--trusted-proxies", "10.0.0.0/8", "--resolver", "192.0.2.53"}, which...)...)
 			for _, want := range []string{`"service=shop/git&token_header=Private-Token"`, "10.0.0.0/8 trusted;", "_https;", "resolver 192.0.2.53:53;"} {
 				if !strings.Contains(o.Stdout, want) {

@@ -108,13 +108,18 @@ func (c *Client) RoundTrip(req *http.Request) (response *http.Response, err erro
 	return response, err
 }
 
+// Spelled returns a command from the API in the form that this program accepts.
+func Spelled(r jetonclient.Remedy) jetonclient.Remedy {
+	return jetonclient.Remedy(remedy.Spelled(remedy.Command(r)))
+}
+
 // Command returns a command for copying that reaches the same cluster as this client.
 func (c *Client) Command(command, flags string, operands ...string) string {
 	own := c.flags
 	if rest, ok := strings.CutPrefix(own, "--url "); ok && (command == "jeton service create" || command == "jeton service update") {
 		own = "--node-url " + rest
 	}
-	return remedy.Spelled(remedy.Command{Command: command, Flags: strings.TrimSpace(flags + " " + own), Operands: operands}).String()
+	return remedy.Command{Command: command, Flags: strings.TrimSpace(flags + " " + own), Operands: operands}.String()
 }
 
 // Each passes the elements of a list of c.API to yield, as they arrive.
