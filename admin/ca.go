@@ -102,7 +102,7 @@ func (s *Service) AdvanceCARotation(ctx context.Context) error {
 	}
 	done := "every node trusts the cluster's next CA and now gets a certificate from it"
 	if r.Next == nil {
-		done = "the cluster's CA was replaced, and the previous one is no longer trusted; give clients the new certificate, which `jeton node ca` prints, and reload the gateways"
+		done = "the cluster's CA was replaced, and the previous one is no longer trusted; give clients the new certificate, which `jeton ca cert` prints, and reload the gateways"
 	}
 	code, _, err := s.security.Propose(ctx, step)
 	if err == nil && code == fsm.OK {

@@ -298,7 +298,7 @@ func (s *Service) findJWT(state *fsm.State, v value, visible visible) found {
 	t := matches[max(i, 0)]
 	return found{ofAccount: true, Finding: token.Finding{
 		Found: true, Kind: token.KindJWT, Owner: t.Account, Name: t.Name, LastUsed: t.LastUsed, Active: i >= 0,
-		Advice: fmt.Sprintf("a platform's JWT cannot be revoked: `jeton trust delete %s %s` refuses it, its access tokens and all other JWTs of that trust; "+
+		Advice: fmt.Sprintf("a platform's JWT cannot be revoked: `jeton trust delete %s/%s` refuses it, its access tokens and all other JWTs of that trust; "+
 			"check with `jeton trust explain` that no other trust admits it, and create the trust again once the JWT has expired", t.Account, t.Name),
 	}}
 }

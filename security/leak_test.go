@@ -119,7 +119,7 @@ func TestALeakedJWTNamesItsTrustAndIsNotReportedAsRevoked(t *testing.T) {
 	p.trust(fsm.Trust{}, "sub="+claims["sub"].(string))
 	jwt := p.sign(claims)
 	f := p.n.revokeValue(elastic, "Authorization: Bearer "+jwt)
-	if f.Kind != token.KindJWT || !f.Active || f.Revoked || !strings.Contains(f.Advice, "jeton trust delete apps/deploy main") {
+	if f.Kind != token.KindJWT || !f.Active || f.Revoked || !strings.Contains(f.Advice, "jeton trust delete apps/deploy/main") {
 		t.Errorf("%+v", f)
 	}
 	if f := p.n.revokeValue(elastic, jwt[:len(jwt)-8]+"AAAAAAAA"); f.Found {

@@ -173,7 +173,7 @@ func authored(l remedy.LeftCredential, creator fsm.Creator, writers fsm.Writers,
 	return leftRecord{LeftCredential: l, authors: append([]fsm.Creator{creator}, writers...), writers: writers, actsAs: actsAs}
 }
 
-// reached returns the entry. The note repeats Through, because earlier commands print only the note.
+// reached returns the entry. The note repeats Through, because commands print only the note.
 func (r leftRecord) reached(through string) remedy.LeftCredential {
 	if through != "" {
 		r.Through, r.Note = through, strings.TrimSuffix("through "+through+"; "+r.Note, "; ")
@@ -247,7 +247,8 @@ func (q *creatorSearch) yieldUsers(yield func(leftRecord) bool) bool {
 
 // reviewed returns the entry of a record that others may depend on.
 func reviewed(kind *resource.Kind, note string, name ...string) remedy.LeftCredential {
-	return remedy.LeftCredential{Kind: kind.Name, Name: strings.Join(name, "/"), Note: note, Review: remedy.Command{Command: "jeton " + kind.Command() + " show", Operands: name}}
+	joined := strings.Join(name, "/")
+	return remedy.LeftCredential{Kind: kind.Name, Name: joined, Note: note, Review: remedy.Command{Command: "jeton " + kind.Command() + " show", Operands: []string{joined}}}
 }
 
 // leftIssuer replaces the source of the keys, because deleting an issuer would delete its trusts.
@@ -257,7 +258,7 @@ func leftIssuer(i *fsm.Issuer) remedy.LeftCredential {
 		note, flags = "a key may be theirs; get the keys from the platform again", "--jwks-file FILE"
 	}
 	left := reviewed(resource.Issuers, note, i.Name)
-	left.Remedy = remedy.Command{Command: "jeton issuer create", Flags: "--replace " + flags, Operands: []string{i.Name}}
+	left.Remedy = remedy.Command{Command: "jeton issuer update", Flags: flags, Operands: []string{i.Name}}
 	return left
 }
 
@@ -268,7 +269,7 @@ func leftGeneric(kind *resource.Kind, r *fsm.Record) remedy.LeftCredential {
 	case kind != resource.RoleMappings:
 	case stored.Decoded(kind, new(rolemapping.Mapping), r.Fields).Enabled:
 		left.Note = "it may match another identity of theirs; disabling it takes its roles from everybody, so first check who else needs it"
-		left.Remedy = remedy.Command{Command: "jeton role-mapping create", Flags: "--replace --enabled=false", Operands: []string{r.Name}}
+		left.Remedy = remedy.Command{Command: "jeton role-mapping update", Flags: "--enabled=false", Operands: []string{r.Name}}
 	default:
 		left.Note = "it gives its roles again when it is enabled"
 	}

@@ -29,7 +29,7 @@ func TestATokenThatBecomesInvalidDuringItsRenewalIsRefusedWithTheReason(t *testi
 
 // The first release allowed such names.
 func TestTheRepairOfAnExpiredTokenWorksForAnAccountThatLooksLikeAFlag(t *testing.T) {
-	const want = "jeton token rotate --expires 90d -- -old/job token1"
+	const want = "jeton token rotate --expires 90d -- -old/job/token1"
 	if got := renewedBy(&fsm.ServiceToken{Account: "-old/job", Name: "token1"}); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

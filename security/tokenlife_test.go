@@ -272,7 +272,7 @@ func TestARotationDoesNotExtendTheExpiration(t *testing.T) {
 	n.world.Now = ends
 	n.expectRefused(presented(b), badToken(fleet, "token1"))
 	_, err := n.RotateServiceToken(t.Context(), elastic, "elastic", "fleet-server", "token1", nil)
-	expectError(t, err, &ArgumentError{"service account token [elastic/fleet-server/token1] has expired, so its new value needs an expiration: jeton token rotate elastic/fleet-server token1 --expires 90d"})
+	expectError(t, err, &ArgumentError{"service account token [elastic/fleet-server/token1] has expired, so its new value needs an expiration: jeton token rotate elastic/fleet-server/token1 --expires 90d"})
 }
 
 func TestARotationIsCheckedFromTheNamespaceToTheToken(t *testing.T) {

@@ -2,35 +2,15 @@
 package remedy
 
 import (
-	"strings"
-
 	"jeton/internal/text/shell"
 )
 
 // String returns the command for copying into a shell.
-func (c Command) String() string {
-	c = Spelled(c)
-	return shell.CommandWithFlags(c.Command, c.Flags, c.Operands...)
-}
-
-// Spelled returns the command as the manual writes it. The API has an account and a name as two operands,
-// and nodes of 0.9.0 send "jeton node ca". The jeton command refuses both spellings.
-func Spelled(c Command) Command {
-	if len(c.Operands) == 2 && (strings.HasPrefix(c.Command, "jeton token ") || strings.HasPrefix(c.Command, "jeton trust ")) {
-		c.Operands = []string{c.Operands[0] + "/" + c.Operands[1]}
-	}
-	if flags, replaces := strings.CutPrefix(c.Flags, "--replace "); replaces {
-		c.Command, c.Flags = strings.TrimSuffix(c.Command, "create")+"update", flags
-	}
-	if c.Command == "jeton node ca" {
-		c.Command = "jeton ca cert"
-	}
-	return c
-}
+func (c Command) String() string { return shell.CommandWithFlags(c.Command, c.Flags, c.Operands...) }
 
 // Rotate returns the command that gives a valid token a new value.
 func Rotate(account, name string) Command {
-	return Command{Command: "jeton token rotate", Operands: []string{account, name}}
+	return Command{Command: "jeton token rotate", Operands: []string{account + "/" + name}}
 }
 
 // Reenroll returns the command that prints an enrollment string for a token, even if it has expired.
@@ -42,7 +22,7 @@ func Reenroll(account, name string) Command {
 
 // Enroll returns the command that creates a token, and prints its enrollment string.
 func Enroll(account, name string) Command {
-	return Command{Command: "jeton token create", Flags: "--enroll", Operands: []string{account, name}}
+	return Command{Command: "jeton token create", Flags: "--enroll", Operands: []string{account + "/" + name}}
 }
 
 // Repair returns the command that gives an expired token a new value that works.

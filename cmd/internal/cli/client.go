@@ -108,11 +108,6 @@ func (c *Client) RoundTrip(req *http.Request) (response *http.Response, err erro
 	return response, err
 }
 
-// Spelled returns a command from the API in the form that this program accepts.
-func Spelled(r jetonclient.Remedy) jetonclient.Remedy {
-	return jetonclient.Remedy(remedy.Spelled(remedy.Command(r)))
-}
-
 // Command returns a command for copying that reaches the same cluster as this client.
 func (c *Client) Command(command, flags string, operands ...string) string {
 	own := c.flags

@@ -173,7 +173,7 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 		err = cli.MissingOr(ctx, err, c.Account, args[0])
 		switch revoked := (jetonclient.Revocations{Accounts: args[:1]}); {
 		case cli.IsStatus(err, http.StatusNotFound):
-			return p.Gone(ctx, c, revoked, cli.NotFound.Errorf("token %s/%s does not exist; check the name in 'jeton token list', or create it with: %s", args[0], args[1], c.Command("jeton token create", enrollFlag(enroll.wanted), args...)))
+			return p.Gone(ctx, c, revoked, cli.NotFound.Errorf("token %s/%s does not exist; check the name in 'jeton token list', or create it with: %s", args[0], args[1], c.Command("jeton token create", enrollFlag(enroll.wanted), args[0]+"/"+args[1])))
 		case cli.IsMissing(err):
 			return p.Gone(ctx, c, revoked, err)
 		case err != nil:

@@ -111,9 +111,9 @@ func adviseAboutHolder(p *cli.Program, c *cli.Client, f jetonclient.Finding) {
 		p.Notef("warning: this secret was renewed from %s, which has the token's current secret; unless that is its owner, rotate the token with %s", cli.Visible(f.RenewedFrom), flags)
 	case !f.Enrolled || f.Previous:
 	case f.Revoked:
-		p.Notef("the token's machine is locked out; enroll it again with a string from: %s", c.Command("jeton token create", "--enroll", f.Owner, f.Name))
+		p.Notef("the token's machine is locked out; enroll it again with a string from: %s", c.Command("jeton token create", "--enroll", f.Owner+"/"+f.Name))
 	default:
-		p.Notef("an enrolled machine has this secret; if the secret has leaked, enroll the machine again with a string from: %s", c.Command("jeton token rotate", flags, f.Owner, f.Name))
+		p.Notef("an enrolled machine has this secret; if the secret has leaked, enroll the machine again with a string from: %s", c.Command("jeton token rotate", flags, f.Owner+"/"+f.Name))
 	}
 }
 
