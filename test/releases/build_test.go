@@ -16,15 +16,11 @@ const (
 	fifthRelease   = "8e6a1936"
 	sixthRelease   = "66b49c23"
 	seventhRelease = "a248c1ed"
-	latestRelease  = "a6f9f061"
+	latestRelease  = Latest
 )
 
-// The feature levels of the releases to which a cluster can return. The working tree may have a higher level.
-const (
-	sixthLevel   = 12
-	seventhLevel = 15
-	latestLevel  = 17
-)
+// latestLevel is the feature level of the latest release. The working tree may have a higher level.
+const latestLevel = 17
 
 const repository = "../.."
 

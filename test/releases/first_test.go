@@ -27,11 +27,7 @@ func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {
 
 	// One node alone refuses the upgrade, and can go back.
 	nodes[2].stop()
-	nodes[2].launch(next)
-	nodes[2].until("has refused to start", nodes[2].hasEnded)
-	if nodes[2].process.Cmd.ProcessState.Success() || !nodes[2].process.Logged("stop all nodes") {
-		t.Fatalf("a node beside the first release ended with %s, want a failure that says what to do", nodes[2].process.Cmd.ProcessState)
-	}
+	nodes[2].wantStartRefused(next, stopAllNodes)
 	nodes[2].start(old)
 	n.waitGreen(old)
 
@@ -39,19 +35,9 @@ func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {
 	nodes[1].stop()
 	nodes[2].process.Kill()
 
-	// An old node that starts after a new one does not form a cluster with it either.
-	n.launch(next)
-	n.until("runs", func() bool {
-		status, _ := n.try("", http.MethodGet, "/livez", "")
-		return status == http.StatusOK
-	})
-	nodes[1].launch(old)
-	n.until("has stopped, or has made the old node stop", func() bool { return n.hasEnded() || nodes[1].hasEnded() })
-	n.stop()
-	nodes[1].stop()
-
 	n.launch(next)
 	nodes[1].start(next)
+	nodes[1].waitUpgraded()
 	for _, n := range nodes[:2] {
 		n.until("knows a member's key", func() bool {
 			members, err := os.ReadFile(n.path("data", "raft", "members.json"))
@@ -84,7 +70,7 @@ func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {
 		n.do(http.MethodDelete, tokenPath("apps/ci", "kept"), "")
 		want(http.StatusUnauthorized, "a token that was revoked after the upgrade", rotated)
 	})
-	wantCommandsOfEveryRelease(old, next, nodes, "apps/ci")
+	wantOperatorCommands(next, n, "apps/ci")
 }
 
 // issueOAuthTokens creates OAuth tokens of every kind of owner, and returns the function

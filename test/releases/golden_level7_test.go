@@ -63,6 +63,8 @@ func (g *goldenStory) restart() {
 	g.start(g.program)
 }
 
+type change struct{ method, path string }
+
 // changePeople returns the Authorization headers of two people who stay.
 func (g *goldenStory) changePeople(provider *signintest.Provider) (ann, bob string) {
 	const mappings = "/_security/role_mapping/"

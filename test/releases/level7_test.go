@@ -92,6 +92,6 @@ func wantLevel7Commands(old string, n *node) {
 		{"user list", "leaves0"},
 		{"user left-behind stays0", "lab/web/stays0"},
 		{"token list --created-by stays0", "stays0"},
-		{"token create lab/web host1 --expires 30d --renewable -o json", "host1"},
+		{"token create lab/web/host1 --expires 30d --renewable -o json", "host1"},
 	})
 }

@@ -43,6 +43,8 @@ type node struct {
 	http, transport string
 	settings, env   []string
 	process         *programtest.Process
+	// others are further nodes that this node's commands, guards and proxies may use.
+	others []*node
 }
 
 func newNode(t *testing.T, name string, settings ...string) *node {
@@ -57,7 +59,14 @@ func newNode(t *testing.T, name string, settings ...string) *node {
 
 // newCluster starts three nodes with the program.
 func newCluster(t *testing.T, program string, settings ...string) []*node {
-	nodes := []*node{newNode(t, "node0", settings...), newNode(t, "node1", settings...), newNode(t, "node2", settings...)}
+	return formCluster(program, newNodes(t, settings...))
+}
+
+func newNodes(t *testing.T, settings ...string) []*node {
+	return []*node{newNode(t, "node0", settings...), newNode(t, "node1", settings...), newNode(t, "node2", settings...)}
+}
+
+func formCluster(program string, nodes []*node) []*node {
 	nodes[0].bootstrap(program)
 	for _, n := range nodes[1:] {
 		n.start(program, "--join", nodes[0].command(program, "node", "join-token"))
@@ -228,6 +237,15 @@ func (n *node) wantStatus(want int, what, authorization string) {
 	}
 }
 
+// urls returns the value of JETON_URL.
+func (n *node) urls() string {
+	urls := "https://" + n.http
+	for _, other := range n.others {
+		urls += ",https://" + other.http
+	}
+	return urls
+}
+
 // tryCommand runs a command of the program against the node, in the node's directory.
 func (n *node) tryCommand(program string, args ...string) (stdout, stderr string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
@@ -235,7 +253,7 @@ func (n *node) tryCommand(program string, args ...string) (stdout, stderr string
 	var out, errOut bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = n.dir, &out, &errOut
-	cmd.Env = []string{"JETON_URL=https://" + n.http, "JETON_CACERT=" + n.path("data", "ca.crt"), "JETON_USER=elastic", "JETON_PASSWORD=" + password}
+	cmd.Env = []string{"JETON_URL=" + n.urls(), "JETON_CACERT=" + n.path("data", "ca.crt"), "JETON_USER=elastic", "JETON_PASSWORD=" + password}
 	err = cmd.Run()
 	return strings.TrimSpace(out.String()), errOut.String(), err
 }

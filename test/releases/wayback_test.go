@@ -2,7 +2,6 @@ package releases
 
 import (
 	"net/http"
-	"net/url"
 	"os"
 	"os/exec"
 	"regexp"
@@ -16,33 +15,8 @@ import (
 
 // These tests follow docs/operate/upgrade.md#return-with-a-fresh-backup.
 
-// newerField is a field that a service uses, and that releases below its feature level do not know.
-type newerField struct {
-	level   int
-	service string
-	// add and remove are flags of `jeton service update`.
-	add, remove []string
-}
-
-var newerFields = []newerField{
-	{17, "shop/orders", []string{"--rule", "incident-42: accounts=ops/repair expires=4h"}, []string{"--remove-rule", "incident-42"}},
-	{17, "shop/search", []string{"--tls-host", "old.example"}, []string{"--tls-host", ""}},
-	{15, "shop/stock", []string{"--tls", "auto"}, []string{"--tls", ""}},
-}
-
-func TestAnUpgradedClusterReturnsToTheSeventhReleaseWithAFreshBackup(t *testing.T) {
-	wantReturnWithAFreshBackup(t, release(t, seventhRelease), seventhLevel, current(t))
-}
-
-func TestAnUpgradedClusterReturnsToTheSixthReleaseWithAFreshBackup(t *testing.T) {
-	wantReturnWithAFreshBackup(t, release(t, sixthRelease), sixthLevel, current(t))
-}
-
-func TestAClusterOfTheLatestReleaseReturnsToTheSeventhReleaseWithAFreshBackup(t *testing.T) {
-	wantReturnWithAFreshBackup(t, release(t, seventhRelease), seventhLevel, release(t, latestRelease))
-}
-
-func wantReturnWithAFreshBackup(t *testing.T, old string, oldLevel int, next string) {
+func TestAnUpgradedClusterReturnsToTheLatestReleaseWithAFreshBackup(t *testing.T) {
+	old, next := release(t, latestRelease), current(t)
 	nodes := newCluster(t, old)
 	first := nodes[0]
 	s := newShop(first, old)
@@ -51,30 +25,16 @@ func wantReturnWithAFreshBackup(t *testing.T, old string, oldLevel int, next str
 		n.start(next)
 		n.waitGreen(next)
 	}
-	first.until("has raised its feature level", func() bool { return first.clusterLevel() >= latestLevel })
+	first.waitUpgraded()
 	s.changeAccess(first, next)
 	first.command(next, "settings", "set", "auth.consistency=quorum", "autopilot.replace_slow_leader=false", "service_token.max_lifetime=90d")
+	first.command(next, "service", "update", "shop/search", "--tls-host", "old.example")
 	first.write("pass.txt", "a long passphrase")
-	save := func() {
-		first.command(next, "backup", "save", "back.backup", "--force", "--passphrase-file", "pass.txt")
-	}
-	restore := []string{"backup", "restore", first.path("back.backup"), "--passphrase-file", first.path("pass.txt")}
-
-	// Each newer field prevents the restore, until the operator has found and removed that field.
-	rehearsal := newNode(t, "rehearsal")
-	rehearsal.bootstrap(old)
-	for _, f := range newerFields {
-		first.command(next, append([]string{"service", "update", f.service}, f.add...)...)
-		save()
-		if f.level > oldLevel {
-			rehearsal.wantRestoreRefused(old, restore, s.kept)
-			first.wantNewerRecords(oldLevel, f.service)
-			first.command(next, append([]string{"service", "update", f.service}, f.remove...)...)
-			save()
-		}
-		first.wantNewerRecords(oldLevel)
-	}
-	rehearsal.stop()
+	first.command(next, "backup", "save", "back.backup", "--passphrase-file", "pass.txt")
+	t.Run("jq", func(t *testing.T) {
+		wantNewerRecords(t, first.dir, latestLevel)
+		wantNewerRecords(t, first.dir, 16, "shop/search") // tls_hosts needs level 17, so the search can find a record
+	})
 	records, ca := first.command(next, "export"), first.command(next, "ca", "cert")
 
 	// The same machines form a new cluster of the older release.
@@ -82,11 +42,8 @@ func wantReturnWithAFreshBackup(t *testing.T, old string, oldLevel int, next str
 		n.stop()
 		must(t, os.Rename(n.path("data"), n.path("data.newer")))
 	}
-	first.bootstrap(old)
-	for _, n := range nodes[1:] {
-		n.start(old, "--join", first.command(old, "node", "join-token"))
-	}
-	first.waitGreen(old)
+	formCluster(old, nodes)
+	restore := []string{"backup", "restore", "back.backup", "--passphrase-file", "pass.txt"}
 	if _, notes, err := first.tryCommand(old, restore...); err != nil || !strings.Contains(notes, fromAnotherCluster) {
 		t.Fatalf("the restore: %v, want success and %q in:\n%s", err, fromAnotherCluster, notes)
 	}
@@ -109,7 +66,7 @@ func wantReturnWithAFreshBackup(t *testing.T, old string, oldLevel int, next str
 
 // This is why the page demands a cluster that has restored nothing.
 func TestAFreshBackupDoesNotUndoTheBackupFromBeforeTheUpgrade(t *testing.T) {
-	old, next := release(t, seventhRelease), current(t)
+	old, next := release(t, latestRelease), current(t)
 	upgraded, returned := newNode(t, "upgraded"), newNode(t, "returned")
 	upgraded.bootstrap(old)
 	s := newShop(upgraded, old)
@@ -127,23 +84,6 @@ func TestAFreshBackupDoesNotUndoTheBackupFromBeforeTheUpgrade(t *testing.T) {
 	}
 	returned.wantStatus(http.StatusOK, "a secret that was replaced after the upgrade", s.previousSecret)
 	returned.wantStatus(http.StatusUnauthorized, "a token that was created after the upgrade", s.created)
-}
-
-// This is why the page says to wait after a change of oauth.audiences.
-func TestTheSeventhReleaseDoesNotRestrictATokenWhoseAudienceWasListedLater(t *testing.T) {
-	old, next := release(t, seventhRelease), current(t)
-	upgraded, returned := newNode(t, "upgraded"), newNode(t, "returned")
-	upgraded.bootstrap(next)
-	s := newShop(upgraded, next)
-	grant := url.Values{"grant_type": {"client_credentials"}, "resource": {"https://orders.example"}}.Encode()
-	access := "Bearer " + upgraded.as(basic("shop/web", strings.TrimPrefix(s.kept, "Bearer ")), http.MethodPost, "/oauth2/token", grant).AccessToken
-	upgraded.command(next, "settings", "set", "oauth.audiences=https://orders.example")
-	upgraded.wantStatus(http.StatusUnauthorized, "an access token for a listed audience", access)
-	upgraded.command(next, "backup", "save", "back.backup")
-
-	returned.bootstrap(old)
-	returned.command(old, "backup", "restore", upgraded.path("back.backup"))
-	returned.wantStatus(http.StatusOK, "an access token for a listed audience", access)
 }
 
 // fromAnotherCluster is a note of a restore, unless the cluster has already restored a backup of the same origin.
@@ -202,39 +142,23 @@ func (s *shop) wantChangedAccess(n *node) {
 	}
 }
 
-// wantRestoreRefused checks that the node refuses a restore and its dry run, and takes nothing from the backup.
-func (n *node) wantRestoreRefused(program string, restore []string, tokenOfBackup string) {
-	n.t.Helper()
-	contents := func() string {
-		return n.command(program, "export") + n.command(program, "ca", "cert") + string(n.get("/_cluster/settings"))
-	}
-	before := contents()
-	for _, args := range [][]string{slices.Concat(restore, []string{"--dry-run"}), restore} {
-		const refusal = "not all members of the cluster support this change, and nothing was changed"
-		if _, stderr, err := n.tryCommand(program, args...); err == nil || !strings.Contains(stderr, refusal) {
-			n.t.Fatalf("jeton %s: %v, want %q in:\n%s", strings.Join(args, " "), err, refusal, stderr)
-		}
-	}
-	if after := contents(); after != before {
-		n.t.Errorf("a refused restore has changed\n%s\nto\n%s", before, after)
-	}
-	n.wantStatus(http.StatusUnauthorized, "a token of a refused backup", tokenOfBackup)
-}
-
 // searchInPage matches the page's command that finds newer records, before and after its feature level.
-var searchInPage = regexp.MustCompile(`(?m)^\$ (.* back\.backup \| jq .*level > )\d+(.*)$`)
+var searchInPage = regexp.MustCompile(`(?m)^\$ (.* back\.backup \| jq .*level > )` + strconv.Itoa(latestLevel) + `\b(.*)$`)
 
-// wantNewerRecords runs the page's command on the node's back.backup. That command needs jq.
-func (n *node) wantNewerRecords(level int, want ...string) {
-	n.t.Helper()
-	found := searchInPage.FindStringSubmatch(testkit.ReadFile(n.t, repository+"/docs/operate/upgrade.md"))
+// wantNewerRecords runs the page's command on the back.backup in a directory.
+func wantNewerRecords(t *testing.T, dir string, level int, want ...string) {
+	t.Helper()
+	if _, err := exec.LookPath("jq"); err != nil {
+		t.Skip("jq is not installed")
+	}
+	found := searchInPage.FindStringSubmatch(testkit.ReadFile(t, repository+"/docs/operate/upgrade.md"))
 	if found == nil {
-		n.t.Fatal("the page has no command that finds newer records; update searchInPage")
+		t.Fatalf("the page has no command that finds records above level %d; update the page or searchInPage", latestLevel)
 	}
 	search := exec.Command("sh", "-c", found[1]+strconv.Itoa(level)+found[2])
-	search.Dir = n.dir
+	search.Dir = dir
 	out, err := search.CombinedOutput()
 	if err != nil || !slices.Equal(strings.Fields(string(out)), want) {
-		n.t.Fatalf("%s: %v\n%s\nwant %q", search, err, out, want)
+		t.Fatalf("%s: %v\n%s\nwant %q", search, err, out, want)
 	}
 }

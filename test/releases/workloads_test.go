@@ -100,10 +100,10 @@ func wantLevel3Commands(old string, n *node, w *workloads) {
 	n.write("accounts.yml", "accounts: {declared/api: {roles: [viewer]}}\n")
 	n.commands(old, []step{
 		{"issuer show platform", "pasted"},
-		{"trust create apps/deploy other --issuer platform --claim sub=other", "other"},
+		{"trust create apps/deploy/other --issuer platform --claim sub=other", "other"},
 		{"trust list", "once"},
 		{"trust explain apps/deploy --jwt-file job.jwt", "main"},
-		{"trust delete apps/deploy other", "other"},
+		{"trust delete apps/deploy/other", "other"},
 		{"token list --imported", "kept1"},
 		{"apply -f accounts.yml", "declared/api"},
 		{"export", "platform"},
