@@ -22,12 +22,12 @@ func released(dir string) build {
 	return build{filepath.Base(dir), filepath.Join(dir, "jeton"), filepath.Join(dir, "herd")}
 }
 
-// besideBaseline returns the baseline release, if there is one, and then the current version.
-func besideBaseline() []build {
-	if *baseline == "" {
+// besideLatest returns the latest release, if there is one, and then the current version.
+func besideLatest() []build {
+	if *latest == "" {
 		return []build{current()}
 	}
-	return []build{released(*baseline), current()}
+	return []build{released(*latest), current()}
 }
 
 // openShop starts a cluster of one version, with a bare handler as the upstream of its services. The shop must be

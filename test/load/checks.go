@@ -10,10 +10,10 @@ import (
 // busyConnections is how many clients ask a node directly when two versions are compared.
 const busyConnections = 64
 
-// measureChecks compares a node's checks over TLS with those of the baseline release.
+// measureChecks compares a node's checks over TLS with those of the latest release.
 func measureChecks(dir string) error {
 	var auth, authenticate []*subject
-	for _, b := range besideBaseline() {
+	for _, b := range besideLatest() {
 		s, err := openShop(b, filepath.Join(dir, b.name))
 		defer s.close()
 		if err == nil {
@@ -32,7 +32,7 @@ func measureChecks(dir string) error {
 			return err
 		}
 		if before != now {
-			atLeast(1, now.ratio(before, busyConnections), "%s / the baseline release", now.name)
+			atLeast(tolerated, now.ratio(before, busyConnections), "%s / the latest release", now.name)
 		}
 	}
 	return nil

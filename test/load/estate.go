@@ -81,9 +81,8 @@ func accountPath(i int) string { return fmt.Sprintf("/_security/service/apps/ser
 // addAccounts creates the accounts, which meet the gateways' requirement.
 func (c *cluster) addAccounts() error {
 	address := c.nodes[0].url
-	// All accounts share one namespace, whose logins would reach their default limit within seconds. An earlier
-	// release has no budgets.
-	if _, err := c.do(http.MethodPut, address+"/_cluster/settings", `{"persistent":{"namespace.budget":"16gb"}}`); err != nil && !strings.Contains(err.Error(), "not recognized") {
+	// All accounts share one namespace, whose logins would reach their default limit within seconds.
+	if _, err := c.do(http.MethodPut, address+"/_cluster/settings", `{"persistent":{"namespace.budget":"16gb"}}`); err != nil {
 		return err
 	}
 	_, err := c.do(http.MethodPut, address+"/_security/role/reader", `{"cluster":["monitor"]}`)

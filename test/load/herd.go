@@ -20,7 +20,7 @@ const (
 	herdSettles = 20 * time.Second
 	// nodesApart is the time between the returns of two nodes.
 	nodesApart = 2 * time.Second
-	// comparedHerd is a number of guards that the nodes of the release can serve on two cores.
+	// comparedHerd is how many guards each version gets when two versions are compared.
 	comparedHerd = 600
 	// guardsApart is the time between the starts of two guards that do not start together.
 	guardsApart = 5 * time.Millisecond
@@ -46,24 +46,24 @@ type idleCost struct {
 	memory    float64 // KiB
 }
 
-// measureHerds compares what idle guards cost the nodes of this program and of the release. The guards are
-// the same. It then measures a whole herd at the nodes of this program.
+// measureHerds compares what idle guards cost the nodes of this program and of the latest release. The guards
+// are the same. It then measures a whole herd at the nodes of this program.
 func measureHerds(dir string) error {
 	fmt.Printf("\n%-34s %12s %8s   %s\n", "one idle guard", "CPU ms/s", "KiB", "% at the busiest node")
-	if *baseline != "" {
+	if *latest != "" {
 		oldNodes := current()
-		oldNodes.jeton = released(*baseline).jeton
-		old, err1 := costOfGuards(oldNodes, filepath.Join(dir, "released"), "the baseline release", "")
-		now, err2 := costOfGuards(current(), filepath.Join(dir, "compared"), "these nodes", "1h")
+		oldNodes.jeton = released(*latest).jeton
+		old, err1 := costOfGuards(oldNodes, filepath.Join(dir, "released"), "the latest release")
+		now, err2 := costOfGuards(current(), filepath.Join(dir, "compared"), "these nodes")
 		if err := errors.Join(err1, err2); err != nil {
 			return err
 		}
-		atMost(0.5, now.processor/old.processor, "an idle guard's CPU time at its node / at one of the baseline release")
-		atMost(0.5, now.memory/old.memory, "  its memory")
+		atMost(1/tolerated, now.processor/old.processor, "an idle guard's CPU time at its node / at one of the latest release")
+		atMost(1/tolerated, now.memory/old.memory, "  its memory")
 	}
 	return inShop(current(), filepath.Join(dir, "herd"), func(s *shop) error {
 		h := &herd{shop: s}
-		_, share, err := h.settle(*herdSize, "these nodes", "1h")
+		_, share, err := h.settle(*herdSize, "these nodes")
 		if err != nil {
 			return err
 		}
@@ -72,9 +72,9 @@ func measureHerds(dir string) error {
 	})
 }
 
-func costOfGuards(b build, dir, name, outage string) (cost idleCost, err error) {
+func costOfGuards(b build, dir, name string) (cost idleCost, err error) {
 	err = inShop(b, dir, func(s *shop) error {
-		cost, _, err = (&herd{shop: s}).settle(min(*herdSize, comparedHerd), name, outage)
+		cost, _, err = (&herd{shop: s}).settle(min(*herdSize, comparedHerd), name)
 		return err
 	})
 	return cost, err
@@ -89,10 +89,10 @@ func (h *herd) add(service, tokenFile string, guards int, pause time.Duration, f
 	return err
 }
 
-// settle starts the guards, half of them with the outage time, and measures them once they have settled.
-func (h *herd) settle(size int, name, outage string) (cost idleCost, share float64, err error) {
+// settle starts the guards, half of them with an outage time, and measures them once they have settled.
+func (h *herd) settle(size int, name string) (cost idleCost, share float64, err error) {
 	strictToken, err1 := h.addService(herdServices[0])
-	lastingToken, err2 := h.addServiceWith(herdServices[1], outage)
+	lastingToken, err2 := h.addServiceWith(herdServices[1], "1h")
 	if err := errors.Join(err1, err2); err != nil {
 		return cost, 0, err
 	}

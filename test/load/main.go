@@ -21,7 +21,7 @@ import (
 
 // parts are measured in this order, those from state to failover on one cluster.
 // peers is one table of guards.
-var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "checks", "proxy", "path", "tls", "release", "checksums", "greedy", "outages", "herd", "stampede", "fleet", "overload", "audit", "state", "idle", "compare", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "checks", "proxy", "path", "tls", "release", "greedy", "outages", "herd", "stampede", "fleet", "overload", "audit", "state", "idle", "compare", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -55,9 +55,7 @@ var (
 	overloadOnly   = flag.String("overload-rows", "", "measure only these `rows` of the part overload, such as pause,gateway")
 	overloadGuards = flag.Int("overload-guards", 200, "how many guards the part overload has; its calls and idle guards scale with this number")
 
-	baseline = flag.String("baseline", "", "the `directory` with the programs of the release to which aims are relative")
-	oldBuild = flag.String("old", "", "the `directory` with the programs of 0.6.0, which has no checksums, and whose guards do not limit their checks")
-	latest   = flag.String("latest", "", "the `directory` with the programs of the latest release")
+	latest = flag.String("latest", "", "the `directory` with the programs of the latest release")
 
 	withoutRawConn = flag.String("without-rawconn", "", "compare with this `program`, built with the tag norawconn")
 )
@@ -110,7 +108,7 @@ func measure(dir string) error {
 		name    string
 		measure func(dir string) error
 	}{
-		{"checks", measureChecks}, {"proxy", measureCallersProxy}, {"path", measurePath}, {"tls", measureAutoTLS}, {"release", measureHeadlines}, {"checksums", measureChecksums},
+		{"checks", measureChecks}, {"proxy", measureCallersProxy}, {"path", measurePath}, {"tls", measureAutoTLS}, {"release", measureHeadlines},
 		{"greedy", measureGreed}, {"outages", measureOutages}, {"herd", measureHerds}, {"stampede", measureStampedes}, {"fleet", measureFleet},
 		{"overload", measureOverload}, {"audit", measureAuditSizes},
 	} {
@@ -158,7 +156,7 @@ func measureCluster(dir string) error {
 			return err
 		}
 	}
-	if *baseline != "" && (wanted("authenticate") || wanted("create")) {
+	if *latest != "" && (wanted("authenticate") || wanted("create")) {
 		defer others.stopBaseline()
 		if err := others.startBaseline(filepath.Join(dir, "baseline")); err != nil {
 			return err

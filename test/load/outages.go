@@ -20,8 +20,8 @@ const (
 
 // measureOutages measures what outage times cost, and what happens when all nodes fail.
 func measureOutages(dir string) error {
-	if *baseline == "" {
-		fmt.Println("\nwithout -baseline, the baseline release is left out")
+	if *latest == "" {
+		fmt.Println("\nwithout -latest, the latest release is left out")
 	}
 	return inShop(current(), dir, (*shop).measureOutageRates)
 }
@@ -40,8 +40,8 @@ func (s *shop) measureOutageRates() error {
 		return err
 	}
 	guards := []*guard{strict, lasting}
-	if *baseline != "" {
-		old, _, err := s.startSidecarOf("jeton guard, baseline release", released(*baseline).jeton, orders, strictToken)
+	if *latest != "" {
+		old, _, err := s.startSidecarOf("jeton guard, latest release", released(*latest).jeton, orders, strictToken)
 		if err != nil {
 			return err
 		}

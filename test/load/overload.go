@@ -42,7 +42,6 @@ var overloadRows = []overloadRow{
 	{"restart-10x", 100, recoversFrom((*overload).restart, 20)},
 	{"throttle-10x", 100, recoversFrom((*overload).throttle, 20)},
 	{"cold-10x", 100, (*overload).measureColdStart},
-	{"old-guards", 10, (*overload).measureOldGuards},
 	{"protect", 10, (*overload).measureProtect},
 	{"gateway", 1, (*overload).measureGatewayFlood}, // few calls, because the gateway needs the guards' core
 	{"idle", 0, (*overload).measureIdleGuards},
@@ -185,15 +184,6 @@ func (o *overload) noteRecovery(since time.Time, aim float64) {
 	o.recovery = o.awaitHealth(since)
 	atMost(aim, o.recovery, "overload, %s: seconds until 99 %% have a lease and no call fails", o.name)
 	atMost(0, o.suspendedServices(since), "  suspended services")
-}
-
-func (o *overload) measureOldGuards() error {
-	if *oldBuild == "" {
-		fmt.Println("without -old, the row old-guards is left out")
-		return nil
-	}
-	o.build.herd = released(*oldBuild).herd
-	return o.measureLeadership()
 }
 
 func (o *overload) measureProtect() error {

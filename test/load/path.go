@@ -64,7 +64,7 @@ func (s *shop) startTwoHops(pair string) (*subject, *guard, error) {
 }
 
 // writeCertificate returns a file with a self-signed certificate for 127.0.0.1, and its key. The programs that are
-// started afterwards trust it, also those of releases without --upstream-cacert.
+// started afterwards trust it.
 func writeCertificate(dir string) (pair string, err error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

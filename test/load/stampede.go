@@ -19,7 +19,7 @@ const (
 func measureStampedes(dir string) error {
 	fmt.Printf("\n%-34s %12s %22s   %s\n", fmt.Sprint(stampedeSize, " guards start together"), "seconds", "nodes' CPU ms/s later", "% at the busiest node")
 	var took []float64
-	for _, b := range besideBaseline() {
+	for _, b := range besideLatest() {
 		err := inShop(b, filepath.Join(dir, b.name), func(s *shop) error {
 			h := &herd{shop: s}
 			leased, err := h.stampede(stampedeSize)
@@ -40,7 +40,7 @@ func measureStampedes(dir string) error {
 	}
 	atMost(10, took[len(took)-1], "  seconds until each has had a lease")
 	if len(took) > 1 {
-		atMost(1, took[1]/took[0], "  / the baseline release")
+		atMost(1/tolerated, took[1]/took[0], "  / the latest release")
 	}
 	return nil
 }

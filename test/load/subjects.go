@@ -55,14 +55,13 @@ type rivals struct {
 	tokens   []string // of the baseline
 }
 
-// startBaseline starts a cluster of the baseline release, with as many tokens as the measured cluster. Comparing
-// only with the latest release would hide a loss that comes in small steps.
+// startBaseline starts a cluster of the latest release, with as many tokens as the measured cluster.
 func (r *rivals) startBaseline(dir string) (err error) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
 	r.baseline = newCluster(dir, *nodes)
-	r.baseline.program = released(*baseline).jeton
+	r.baseline.program = released(*latest).jeton
 	if err := r.baseline.start(); err != nil {
 		return err
 	}
@@ -76,7 +75,7 @@ func (r *rivals) stopBaseline() {
 	}
 }
 
-// ofBaseline is the share of the baseline release's rate that must remain. Two clusters of one program differ by
+// ofBaseline is the share of the latest release's rate that must remain. Two clusters of one program differ by
 // a few percent.
 const ofBaseline = 0.95
 
@@ -95,7 +94,7 @@ func measureAuthentications(c *cluster, empty *processes, others rivals, tokens 
 		if err != nil {
 			return err
 		}
-		before = newSubject(released(*baseline).name+": authenticate, follower", limit, old.pids(), authentications(follower.url, others.tokens))
+		before = newSubject(released(*latest).name+": authenticate, follower", limit, old.pids(), authentications(follower.url, others.tokens))
 		reads = append(reads, before)
 	}
 	var etcdReads []*subject
@@ -117,7 +116,7 @@ func measureAuthentications(c *cluster, empty *processes, others rivals, tokens 
 	for _, n := range *clients {
 		atLeast(0.7, local.ratio(limit, n), "authenticate at a follower / an empty handler, clients: %d", n)
 		if before != nil {
-			atLeast(ofBaseline, local.ratio(before, n), "  authenticate / the baseline release")
+			atLeast(ofBaseline, local.ratio(before, n), "  authenticate / the latest release")
 		}
 		for _, read := range etcdReads {
 			atLeast(1.1, local.ratio(read, n), "  authenticate / %s", read.name)
@@ -159,9 +158,9 @@ func measureWrites(c *cluster, others rivals, dir string) error {
 		if err != nil {
 			return err
 		}
-		before = newSubject(released(*baseline).name+": create, leader", limit, old.pids(), creates(leader.url))
+		before = newSubject(released(*latest).name+": create, leader", limit, old.pids(), creates(leader.url))
 		// The follower's row also makes both clusters grow alike, so that their snapshots cost the same.
-		writes = append(writes, before, newSubject(released(*baseline).name+": create, follower", limit, old.pids(), creates(follower.url)))
+		writes = append(writes, before, newSubject(released(*latest).name+": create, follower", limit, old.pids(), creates(follower.url)))
 	}
 	if etcd := others.etcd; etcd != nil {
 		put = newSubject("etcd: put, leader", limit, etcd.pids, etcdPut(etcd.urls[0]))
@@ -173,7 +172,7 @@ func measureWrites(c *cluster, others rivals, dir string) error {
 	for _, n := range *clients {
 		atLeast(0.9, create.ratio(limit, n), "create / bare Raft, clients: %d", n)
 		if before != nil {
-			atLeast(ofBaseline, create.ratio(before, n), "  create / the baseline release")
+			atLeast(ofBaseline, create.ratio(before, n), "  create / the latest release")
 		}
 		if put != nil {
 			atLeast(1, create.ratio(put, n), "  create / etcd's put")

@@ -1,4 +1,4 @@
-// Command herd runs many idle guards for `make load`, which also builds it with the clients of earlier releases.
+// Command herd runs many idle guards for `make load`, which also builds it with the client of the latest release.
 // At /lenders, it responds with the node of each guard that has a lease, and "" for the others. The first guard
 // gets all other requests. With -rate, the herd also calls its guards. It reports on those calls at /calls.
 package main
@@ -22,12 +22,6 @@ import (
 
 var sayOK = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok") })
 
-// autotls.go changes these variables.
-var (
-	options          = client.GuardOptions{Logger: slog.New(slog.DiscardHandler)}
-	lacksCertificate = func(client.GuardStatus) bool { return false }
-)
-
 func main() {
 	var (
 		listen    = flag.String("listen", "", "the `address` of this program")
@@ -43,6 +37,7 @@ func main() {
 		victims   = flag.String("victims", "", "the Authorization `headers` of the tokens that will be revoked, in that order")
 		warm      = flag.Bool("warm", false, "fill the caches before the first call")
 		profile   = flag.String("profile", "", "write a CPU profile to this `file`, until SIGTERM")
+		autoTLS   = flag.Bool("auto-tls", false, "let each guard request a certificate, and report no lease until it has the certificate")
 		lifetime  = flag.Duration("lifetime", 0, "exit after this time, unless it is zero")
 	)
 	flag.Parse()
@@ -51,6 +46,7 @@ func main() {
 	}
 	services, tokenFiles := strings.Split(*service, ","), strings.Split(*tokenFile, ",")
 	t := newTraffic(*rate**number, *callers, *victims)
+	options := client.GuardOptions{Logger: slog.New(slog.DiscardHandler), AutoTLS: *autoTLS}
 	var guards []*client.Guard
 	for i := range *number {
 		c, err := client.New(client.Config{URL: *nodes, CAFile: *caFile, Token: client.File(tokenFiles[i%len(services)])})
@@ -85,7 +81,7 @@ func main() {
 		}
 		lenders := make([]string, len(guards))
 		for i, g := range guards {
-			if status := g.Status(); status.Lease && !lacksCertificate(status) {
+			if status := g.Status(); status.Lease && (!*autoTLS || !status.CertificateExpires.IsZero()) {
 				lenders[i] = status.Node
 			}
 		}
