@@ -26,10 +26,8 @@ func TestAnInflatedLogStopsGrowingAfterAnUpgrade(t *testing.T) {
 		t.Fatal("the log is not inflated, so this test proves nothing")
 	}
 
-	for _, n := range c.nodes {
-		c.upgrade(n)
-		shop.work()
-	}
+	c.upgrade()
+	shop.work()
 	inflated := map[*node]size{}
 	for _, n := range c.nodes {
 		inflated[n] = n.sizeOf("raft/raft.db")
@@ -63,9 +61,7 @@ func TestTheRunbookRevivesAClusterWhoseLogHasFilledItsDisks(t *testing.T) {
 		}
 	}
 	c.waitGreen()
-	for _, n := range c.nodes {
-		c.upgrade(n)
-	}
+	c.upgrade()
 	shop.work()
 
 	for _, n := range c.nodes {
@@ -89,12 +85,20 @@ func TestTheRunbookRevivesAClusterWhoseLogHasFilledItsDisks(t *testing.T) {
 	testkit.Eventually(t, "a large edit to pass", func() error { return shop.largestEdit(c.node(0), 0).err })
 }
 
-// upgrade restarts a node with the program under test.
-func (c *cluster) upgrade(n *node) {
-	var err error
-	n.Terminate()
-	n.Program, err = program()
+// upgrade stops all nodes, and starts them with the program under test. That program refuses to run beside nodes
+// of unboundedRelease, and takes changes only once the feature level has risen.
+func (c *cluster) upgrade() {
+	path, err := program()
 	must(c.t, err)
-	n.Start(n.flags...)
+	for _, n := range c.nodes {
+		n.Terminate()
+	}
+	for _, n := range c.nodes {
+		n.Program = path
+		n.Start(n.flags...)
+	}
 	c.waitGreen()
+	testkit.Eventually(c.t, "a change to pass", func() error {
+		return c.node(0).send(c.admin, "PUT /_security/role/upgraded", "{}").err
+	})
 }

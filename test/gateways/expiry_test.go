@@ -19,10 +19,8 @@ import (
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
+	"jeton/test/releases"
 )
-
-// lastWithoutExpiry is the last release whose guards know nothing about rules that expire.
-const lastWithoutExpiry = "a248c1ed"
 
 // expirySite is a service whose caller may always use /orders, and may use /admin for a while.
 type expirySite struct {
@@ -56,18 +54,18 @@ func (g *gateway) withURL(url string) *gateway {
 }
 
 func newExpirySite(t *testing.T) expirySite {
-	old := programtest.Release(t, lastWithoutExpiry)
+	old := programtest.Release(t, releases.Latest)
 	i := expirySite{processes: startProcesses(t)}
 	i.leader(t)
 	tokenOf := func(account string) string {
 		i.jeton(t, "account", "create", account)
-		return strings.TrimSpace(i.jeton(t, "token", "create", account, "t"))
+		return strings.TrimSpace(i.jeton(t, "token", "create", account+"/t"))
 	}
 	i.token = tokenOf("shop/web")
 	i.jeton(t, "service", "create", "shop/orders", "--outage", "1h", "--rule", "web: accounts=shop/web paths=/orders")
-	upstream, ca, own := newService(t, guardtest.Service(t.Context().Done())), []byte(i.jeton(t, "node", "ca")), tokenOf("shop/orders")
+	upstream, ca, own := newService(t, guardtest.Service(t.Context().Done())), []byte(i.jeton(t, "ca", "cert")), tokenOf("shop/orders")
 
-	for name, program := range map[string]string{"the guard": i.binary, "the guard of " + lastWithoutExpiry: old} {
+	for name, program := range map[string]string{"the guard": i.binary, "the guard of the latest release": old} {
 		address := testkit.FreeAddress(t)
 		cmd := exec.Command(program, "guard", "shop/orders", "--listen", address, "--upstream", upstream)
 		cmd.Env = slices.Concat(i.env[:2], []string{"JETON_TOKEN=" + own})
@@ -78,7 +76,7 @@ func newExpirySite(t *testing.T) expirySite {
 	i.node = &gateway{name: "the node", url: i.urls[0] + "/_jeton/check/shop/orders", client: newClient(t)}
 	i.node.client.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}
 	address := testkit.FreeAddress(t)
-	config := i.jeton(t, "gateway", "nginx", "--require", "service=shop/orders", "--service", upstream, "--listen", address)
+	config := i.jeton(t, "gateway", "nginx", "--require", "service=shop/orders", "--upstream", upstream, "--listen", address)
 	i.entrances = append([]*gateway{i.node, nginx.run(t, address, config, "", ca)}, i.guards...)
 	return i
 }

@@ -14,20 +14,18 @@ import (
 	"jeton/client"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
+	"jeton/test/releases"
 )
-
-// lastWithoutTransferLimits is 0.8.0, whose Raft reads a snapshot directly from the network.
-const lastWithoutTransferLimits = "d3eca76a"
 
 // TestGrayHalfway stops commits and snapshot transfers halfway. It is separate from TestGray, whose rows must not
 // share the processors with large snapshots.
 func TestGrayHalfway(t *testing.T) {
 	program := prepare(t)
 	var building sync.Mutex // the second story finds the program in the cache
-	oldRelease := func(t *testing.T) string {
+	latestRelease := func(t *testing.T) string {
 		building.Lock()
 		defer building.Unlock()
-		return programtest.Release(t, lastWithoutTransferLimits)
+		return programtest.Release(t, releases.Latest)
 	}
 	run := func(name string, story func(*testing.T, string)) {
 		t.Run(name, func(t *testing.T) {
@@ -36,8 +34,8 @@ func TestGrayHalfway(t *testing.T) {
 		})
 	}
 	run("SlowLink", func(t *testing.T, program string) { snapshotCrossesSlowLink(t, program, program) })
-	run("SlowLinkFromOldRelease", func(t *testing.T, program string) { snapshotCrossesSlowLink(t, oldRelease(t), program) })
-	run("SlowLinkToOldRelease", func(t *testing.T, program string) { snapshotCrossesSlowLink(t, program, oldRelease(t)) })
+	run("SlowLinkFromLatestRelease", func(t *testing.T, program string) { snapshotCrossesSlowLink(t, latestRelease(t), program) })
+	run("SlowLinkToLatestRelease", func(t *testing.T, program string) { snapshotCrossesSlowLink(t, program, latestRelease(t)) })
 	run("SenderFreezes", survivorsServeAfterSenderFreezes)
 	run("SenderVanishes", survivorsServeAfterSenderVanishes)
 	run("ConnectionDies", receiverServesAfterConnectionDies)

@@ -71,7 +71,7 @@ func (c *cluster) live() {
 }
 
 func (c *cluster) create(name string) {
-	c.valid[name] = c.nodes[0].mustRun("token", "create", tokenAccount, name)
+	c.valid[name] = c.nodes[0].mustRun("token", "create", tokenAccount+"/"+name)
 }
 
 func (c *cluster) revoke(name string) {

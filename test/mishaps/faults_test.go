@@ -74,7 +74,7 @@ var faults = []fault{
 func keepSnapshot(n *node) {
 	n.sh("for s in data/raft/snapshots/*; do cp -a $s $s.bak; done")
 	if !n.HasEnded() {
-		_, _ = n.jeton("node", "verify") // it fails if it finds damage, and the baseline lacks the command
+		_, _ = n.jeton("node", "verify") // it fails if it finds damage
 	}
 }
 

@@ -10,10 +10,11 @@ import (
 
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
+	"jeton/test/releases"
 )
 
 var (
-	baseline    = flag.String("mishaps.baseline", "66b49c23", "compare with the release of this commit; the default is the last release without self-repair")
+	baseline    = flag.String("mishaps.baseline", releases.Latest, "compare with the release of this commit; the default is the latest release")
 	programFlag = flag.String("mishaps.program", "", "test this program instead of building one")
 )
 
