@@ -32,7 +32,7 @@ func TestExamples(t *testing.T) {
 
 func goService(t *testing.T, e *example) {
 	e.run(`for account in apps/orders other/orders; do
-		jeton account create $account; jeton token create $account x >$(dirname $account).token
+		jeton account create $account; jeton token create $account/x >$(dirname $account).token
 	done`)
 	orders, other := "Bearer "+e.read("apps.token"), "Bearer "+e.read("other.token")
 	for _, c := range []struct {
@@ -100,7 +100,7 @@ func pythonClient(t *testing.T, e *example) {
 		t.Error("the service accepts a revoked access token")
 	}
 
-	e.run("jeton account create other/report; jeton token create other/report python >report.token")
+	e.run("jeton account create other/report; jeton token create other/report/python >report.token")
 	out, err := e.command(strings.Replace(client, "apps/report", "other/report", 1)).CombinedOutput()
 	if err == nil || !strings.HasSuffix(string(out), ": HTTP Error 403: Forbidden\n") || strings.Count(string(out), "\n") != 1 {
 		t.Errorf("a refused client: %v %s", err, out)
@@ -123,7 +123,7 @@ func cronJob(t *testing.T, e *example) {
 func ciRunner(t *testing.T, e *example) {
 	needs(t, "curl")
 	e.run(e.documented(0))
-	secret := e.run("jeton token create apps/ci github 2>/dev/null")
+	secret := e.run("jeton token create apps/ci/github 2>/dev/null")
 	out, err := e.command("JETON_ACCOUNT=apps/ci JETON_TOKEN=wrong examples/ci-runner/access-token.sh create wrong.token").CombinedOutput()
 	if _, absent := os.Stat(filepath.Join(e.dir, "wrong.token")); err == nil || absent == nil || !strings.Contains(string(out), "401") {
 		t.Errorf("a refused job: %v %s", err, out)

@@ -55,7 +55,7 @@ func teamPipeline(t *testing.T, e *example) {
 	push("main", true, "Plan: 3 to create")
 	push("main", true, "No changes")
 
-	e.run("jeton account create shop/by-hand; jeton token create shop/by-hand forgotten")
+	e.run("jeton account create shop/by-hand; jeton token create shop/by-hand/forgotten")
 	push("main", true, "- token shop/by-hand/forgotten")
 	e.run("echo 'accounts: {shop/root: {roles: [superuser]}}' >jeton/more.yml")
 	push("main", false, "jeton/more.yml:1: account shop/root")

@@ -148,7 +148,7 @@ func (f *tokenFile) value() string {
 func (s *callerStory) newToken(account, name string, flags ...string) *tokenFile {
 	s.t.Helper()
 	f := &tokenFile{path: filepath.Join(s.c.dir, name+".token")}
-	s.jeton(append([]string{"token", "create", account, name, "--output-file", f.path}, flags...)...)
+	s.jeton(append([]string{"token", "create", account + "/" + name, "--output-file", f.path}, flags...)...)
 	f.last, f.changed = f.value(), time.Now()
 	return f
 }
@@ -210,12 +210,12 @@ func (s *callerStory) awaitRenewal(f *tokenFile, kills bool) {
 			time.Sleep(10 * time.Millisecond)
 			continue
 		}
-		args := []string{"token", "renew", "--file", f.path, s.c.urls()}
+		args := []string{"token", "renew", "--token-file", f.path, s.c.urls()}
 		if rand.N(2) == 0 {
 			args = []string{"proxy", "shop/orders=0", "--account", callerAccount, "--token-file", f.path, s.c.urls()}
 		}
 		if time.Since(f.changed) > s.lifetime*3/4 { // on a busy machine, every attempt so far was too short
-			args, limit = []string{"token", "renew", "--file", f.path, s.c.urls()}, patience
+			args, limit = []string{"token", "renew", "--token-file", f.path, s.c.urls()}, patience
 		}
 		ctx, cancel := context.WithTimeout(s.t.Context(), limit/2+rand.N(limit/2))
 		if _, err := output(ctx, s.c.program, args...); err != nil && ctx.Err() != nil {

@@ -35,7 +35,7 @@ func TestFourTeamsObserveAndThenProtectFortyLiveServices(t *testing.T) {
 
 	// The administrator says where the services are. Those that check keys must still get them.
 	for _, s := range live {
-		create := []string{"service", "create", s.name, "--url", "https://" + s.host, "--upstream", s.upstream, "--observe"}
+		create := []string{"service", "create", s.name, "--service-url", "https://" + s.host, "--upstream", s.upstream, "--observe"}
 		if s.checksKeys {
 			create = append(create, "--forward-keys")
 		}
@@ -161,7 +161,7 @@ accounts:
     trusts:
       cluster: {issuer: cluster, claims: {sub: "system:serviceaccount:TEAM:pods"}}
 `, "TEAM", name))
-		token := strings.TrimSpace(o.jeton(t, "token", "create", name+"/web", "live"))
+		token := strings.TrimSpace(o.jeton(t, "token", "create", name+"/web/live"))
 		jwt := kubernetes.Sign(kubernetes.Kubernetes(audience, name, "pods").With("exp", time.Now().Add(time.Hour).Unix()))
 		o.web = &sender{account: name + "/web", header: "Authorization", value: "Bearer " + token}
 		o.pods = &sender{account: name + "/pods", header: "Authorization", value: "Bearer " + jwt}

@@ -30,9 +30,9 @@ func TestTheDocumentedCARotationFailsNoRequestThroughNginx(t *testing.T) {
 	c := startProcesses(t)
 	c.leader(t)
 	c.jeton(t, "account", "create", "apps/ci")
-	token, previous := strings.TrimSpace(c.jeton(t, "token", "create", "apps/ci", "build")), c.jeton(t, "node", "ca")
+	token, previous := strings.TrimSpace(c.jeton(t, "token", "create", "apps/ci/build")), c.jeton(t, "ca", "cert")
 	address := testkit.FreeAddress(t)
-	config := c.jeton(t, "gateway", "nginx", "--require", "account=apps/ci", "--service", newService(t, http.HandlerFunc(echo)), "--listen", address)
+	config := c.jeton(t, "gateway", "nginx", "--require", "account=apps/ci", "--upstream", newService(t, http.HandlerFunc(echo)), "--listen", address)
 	// A connection or a TLS session that nginx keeps would hide a wrong CA for a while.
 	config = strings.NewReplacer("keepalive_requests 100000;", "keepalive_requests 1;", "proxy_ssl_verify on;", "proxy_ssl_verify on; proxy_ssl_session_reuse off;").Replace(config)
 	g := nginx.run(t, address, config, "", []byte(previous))

@@ -62,7 +62,7 @@ accounts:
 	// Neither can change the other's accounts, take its roles or see it.
 	shop.refused(t, "billing/s0", "apply", "-f", write(t, c.dir, "theirs.yml", "accounts:\n  billing/s0: {enabled: false}\n"))
 	shop.refused(t, "billing-read", "apply", "-f", write(t, c.dir, "more.yml", "accounts:\n  shop/s0: {roles: [billing-read]}\n"))
-	billing.refused(t, "shop/s0", "token", "create", "shop/s0", "ours")
+	billing.refused(t, "shop/s0", "token", "create", "shop/s0/ours")
 	shop.refused(t, "rows 2 to 101", "token", "import", billing.keys)
 	if seen := shop.jeton(t, "export"); strings.Contains(seen, "billing") {
 		t.Errorf("shop sees\n%s", seen)
@@ -150,7 +150,7 @@ type company struct {
 func newCompany(t *testing.T) *company {
 	c := &company{admin: startProcesses(t, "xpack.security.audit.enabled=true"), dir: t.TempDir(), service: newService(t, http.HandlerFunc(echo))}
 	c.admin.leader(t)
-	c.ca = c.admin.jeton(t, "node", "ca")
+	c.ca = c.admin.jeton(t, "ca", "cert")
 	roots, client := x509.NewCertPool(), newClient(t)
 	roots.AppendCertsFromPEM([]byte(c.ca))
 	client.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: 10}
@@ -207,7 +207,7 @@ type team struct {
 func (c *company) logIn(t *testing.T, name string) *team {
 	as := *c.admin
 	as.env = slices.DeleteFunc(slices.Clone(as.env), func(v string) bool { return strings.HasPrefix(v, "JETON_PASSWORD=") })
-	token := strings.TrimSpace(c.admin.jeton(t, "token", "create", "teams/"+name, "pipeline"))
+	token := strings.TrimSpace(c.admin.jeton(t, "token", "create", "teams/"+name+"/pipeline"))
 	as.env = append(as.env, "JETON_TOKEN="+token)
 	return &team{processes: &as, token: token, node: c.nodes[0], dir: t.TempDir()}
 }
@@ -234,7 +234,7 @@ func (c *company) newTeam(t *testing.T, name string) *team {
 	team.accounts, team.keys = write(t, team.dir, "accounts.yml", accounts), write(t, team.dir, "keys.csv", keys)
 
 	address := testkit.FreeAddress(t)
-	config := c.admin.jeton(t, "gateway", "nginx", "--require", "role="+name+"-read", "--token-header", "X-API-Key", "--service", c.service, "--listen", address)
+	config := c.admin.jeton(t, "gateway", "nginx", "--require", "role="+name+"-read", "--token-header", "X-API-Key", "--upstream", c.service, "--listen", address)
 	team.gateway = nginx.run(t, address, config, "", []byte(c.ca))
 	return team
 }
@@ -250,7 +250,7 @@ func (team *team) refused(t *testing.T, why string, args ...string) {
 func (team *team) tokenFile(c *caller) string { return filepath.Join(team.dir, c.name+".token") }
 
 func (team *team) rotate(c *caller) error {
-	_, err := team.try("token", "rotate", c.account, c.name, "--grace", "30d", "--output-file", team.tokenFile(c))
+	_, err := team.try("token", "rotate", c.account+"/"+c.name, "--grace", "30d", "--output-file", team.tokenFile(c))
 	return err
 }
 

@@ -207,7 +207,7 @@ func (s *site) repairExpired(t *testing.T) {
 		args []string
 	}{
 		{"oncall", []string{"status"}}, {"oncall", explain},
-		{"admin", []string{"token", "create", "apps/nightly", "job"}}, {"admin", []string{"token", "rotate", "apps/nightly", "job"}},
+		{"admin", []string{"token", "create", "apps/nightly/job"}}, {"admin", []string{"token", "rotate", "apps/nightly/job"}},
 	} {
 		stdout, stderr := s.command(t, c.user, "", c.args...)
 		if !strings.Contains(strings.ReplaceAll(stdout+stderr, nodesRepair, repair), repair) || strings.HasPrefix(stdout, "allowed") {

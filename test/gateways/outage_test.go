@@ -221,11 +221,11 @@ func TestNoRequestFailsOrWaitsLongWhileANodeIsFrozen(t *testing.T) {
 	c := startProcesses(t)
 	c.leader(t)
 	c.jeton(t, "account", "create", "apps/ci")
-	token := strings.TrimSpace(c.jeton(t, "token", "create", "apps/ci", "build"))
-	service, ca := newService(t, http.HandlerFunc(echo)), c.jeton(t, "node", "ca")
+	token := strings.TrimSpace(c.jeton(t, "token", "create", "apps/ci/build"))
+	service, ca := newService(t, http.HandlerFunc(echo)), c.jeton(t, "ca", "cert")
 	gateways := startAll(t, func(p program) *gateway {
 		address := testkit.FreeAddress(t)
-		config := c.jeton(t, "gateway", p.name, "--require", "account=apps/ci", "--service", service, "--listen", address)
+		config := c.jeton(t, "gateway", p.name, "--require", "account=apps/ci", "--upstream", service, "--listen", address)
 		return p.run(t, address, config, generator.Script(p.name), []byte(ca))
 	})
 	for offset, role := range []string{"the leader", "a follower"} {

@@ -26,7 +26,7 @@ func TestThePackagedChartShipsTheAuditLogThroughASidecar(t *testing.T) {
 			t.Fatal("the changes file does not roll over")
 		}
 		name := fmt.Sprint("shipped-", i)
-		r.jeton("token", "create", "elastic/fleet-server", name)
+		r.jeton("token", "create", "elastic/fleet-server/"+name)
 		eventually(t, "the sidecar has shipped the creation of "+name, prints(`"name":"`+name+`"`, logs...))
 	}
 
@@ -43,7 +43,7 @@ func TestThePackagedChartShipsTheAuditLogThroughASidecar(t *testing.T) {
 	// The files outlive the pod, and the new pod's sidecar continues.
 	r.kubectl("delete", "pod", "jeton-1")
 	r.awaitNodes(3)
-	r.jeton("token", "create", "elastic/fleet-server", "after-restart")
+	r.jeton("token", "create", "elastic/fleet-server/after-restart")
 	eventually(t, "the new sidecar ships events", prints(`"name":"after-restart"`, logs...))
 	must(t, prints("shipped-0", r.inPod("jeton-1", "audit", "--only", "changes", "--since", "1h")...)())
 }

@@ -25,7 +25,7 @@ func TestAGuardProtectsTheServiceInItsPod(t *testing.T) {
 	r.install("--set", "trustServiceAccounts.enabled=true")
 	orders := r.followGuardManual(shop)
 	r.jeton("account", "create", "shop/checkout")
-	r.jeton("trust", "create", "shop/checkout", "pods", "--issuer", "kubernetes", "--claim", "sub=system:serviceaccount:"+shop.name+":checkout")
+	r.jeton("trust", "create", "shop/checkout/pods", "--issuer", "kubernetes", "--claim", "sub=system:serviceaccount:"+shop.name+":checkout")
 	pod := shop.kubectl("get", "pods", "--selector", "app.kubernetes.io/name=orders", "--output", "jsonpath={.items[0].status.podIP}")
 
 	checkout, stranger := orders.startCaller(shop, "checkout"), orders.startCaller(other, "stranger")
@@ -41,8 +41,8 @@ func TestAGuardProtectsTheServiceInItsPod(t *testing.T) {
 	awaitLocalDecisions(t, pod)
 
 	// Every pod of Jeton is deleted in turn, and so also the one that lends.
-	kept := orders.openStream(r.jeton("token", "create", "shop/checkout", "kept"))
-	revoked := orders.openStream(r.jeton("token", "create", "shop/checkout", "revoked"))
+	kept := orders.openStream(r.jeton("token", "create", "shop/checkout/kept"))
+	revoked := orders.openStream(r.jeton("token", "create", "shop/checkout/revoked"))
 	r.kubectl("rollout", "restart", "statefulset/jeton")
 	r.awaitNodes(3)
 	kept.awaitMore()
@@ -66,7 +66,7 @@ func TestAGuardProtectsTheServiceInItsPod(t *testing.T) {
 	}
 
 	// Every pod has been replaced, and the root from the start still verifies the guard.
-	if later := orders.openStream(r.jeton("token", "create", "shop/checkout", "later")); bytes.Equal(later.guardKey, kept.guardKey) {
+	if later := orders.openStream(r.jeton("token", "create", "shop/checkout/later")); bytes.Equal(later.guardKey, kept.guardKey) {
 		t.Error("the new pod's guard has the old pod's key")
 	}
 }

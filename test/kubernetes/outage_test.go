@@ -14,8 +14,8 @@ func TestServicesOutlastAnOutage(t *testing.T) {
 	r.install("--set", "trustServiceAccounts.enabled=true")
 	guarded := r.followGuardManual(shop)
 	r.jeton("account", "create", "shop/checkout")
-	r.jeton("trust", "create", "shop/checkout", "pods", "--issuer", "kubernetes", "--claim", "sub=system:serviceaccount:"+shop.name+":checkout")
-	token := r.jeton("token", "create", "shop/checkout", "laptop")
+	r.jeton("trust", "create", "shop/checkout/pods", "--issuer", "kubernetes", "--claim", "sub=system:serviceaccount:"+shop.name+":checkout")
+	token := r.jeton("token", "create", "shop/checkout/laptop")
 
 	gateway := "http://orders." + r.name + ".svc:8000"
 	admin := r.newClient(r.ca())

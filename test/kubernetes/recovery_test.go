@@ -38,7 +38,7 @@ func TestDeletedPodsAndALostVolumeHeal(t *testing.T) {
 func TestAClientLeavesAPodThatIsCutOff(t *testing.T) {
 	r := newRelease(t)
 	r.install()
-	token := r.jeton("token", "create", "elastic/fleet-server", "gateway")
+	token := r.jeton("token", "create", "elastic/fleet-server/gateway")
 	c := r.newClient(r.ca())
 	body, err := c.expect(http.StatusOK, http.MethodGet, "/", basic("elastic", r.secret("elastic_password")), "")
 	must(t, err)

@@ -98,7 +98,7 @@ func TestThePlainManifestsUpdateThoseOfTheLatestRelease(t *testing.T) {
 	}
 	applyWithImage("../../bin/kubernetes/release", "release")
 	r.kubectl("rollout", "status", "statefulset/jeton")
-	token := r.jeton("token", "create", "elastic/fleet-server", "old", "--url", "https://jeton:9200", "--cacert", "/var/lib/jeton/data/ca.crt")
+	token := r.jeton("token", "create", "elastic/fleet-server/old", "--url", "https://jeton:9200", "--cacert", "/var/lib/jeton/data/ca.crt")
 
 	applyWithImage("../../packaging/kubernetes", "current")
 	r.awaitNodes(3)

@@ -23,7 +23,7 @@ accounts:
         issuer: kubernetes
         claims: {sub: "system:serviceaccount:`+shop.name+`:checkout"}
 `))
-	r.startOrders("--require", "account=shop/checkout", "--service", "http://127.0.0.1:8080", "--node", "https://"+r.host()+":9200")
+	r.startOrders("--require", "account=shop/checkout", "--upstream", "http://127.0.0.1:8080", "--node", "https://"+r.host()+":9200")
 
 	orders := "http://orders." + r.name + ".svc:8000"
 	first := r.startCaller(shop, "first", orders)
@@ -61,7 +61,7 @@ accounts:
 		t.Errorf("the withdrawn key got %q, and the current one %q", withdrawn, current)
 	}
 
-	r.jeton("trust", "delete", "shop/checkout", "pods")
+	r.jeton("trust", "delete", "shop/checkout/pods")
 	if answer := second.call(); !strings.HasPrefix(answer, "401") {
 		t.Errorf("after the trust was removed, the pod got %q", answer)
 	}

@@ -60,7 +60,7 @@ func signsInAndWorks(p *person) {
 	p.browser.click("New account")
 	p.browser.fill("account", "apps/ci\r")
 	p.browser.sees("Service account apps/ci was created.")
-	p.laptop.run("token", "create", "apps/ci", "build")
+	p.laptop.run("token", "create", "apps/ci/build")
 	testkit.WantIn(t, p.server.run("token", "list", "--created-by", p.name), "build")
 	testkit.WantIn(t, c.admin.run("user", "list"), p.name)
 
@@ -121,9 +121,9 @@ func losesAGroup(p *person, g *glewlwyd) {
 	p.is("superuser", "shop-admin")
 
 	g.setGroups(p.username, "everybody")
-	p.server.run("token", "create", "apps/ci", "before") // Jeton learns of groups only at a sign-in.
+	p.server.run("token", "create", "apps/ci/before") // Jeton learns of groups only at a sign-in.
 	p.loginOnLaptop()
-	p.everywhere(func(term *terminal) { testkit.WantIn(t, term.fail("token", "create", "apps/ci", "after"), "HTTP 403") })
+	p.everywhere(func(term *terminal) { testkit.WantIn(t, term.fail("token", "create", "apps/ci/after"), "HTTP 403") })
 	p.server.run("account", "create", "shop/checkout")
 	p.is("everybody", "shop-admin")
 	if page := p.browser.read("main"); strings.Contains(page, "platform-team") || strings.Contains(page, "superuser") {
@@ -154,7 +154,7 @@ func outlastsTheProvider(p *person) {
 	t, c := p.t, p.cluster
 	c.provider.stop()
 	p.is(p.name)
-	c.admin.run("token", "create", "apps/ci", "emergency")
+	c.admin.run("token", "create", "apps/ci/emergency")
 
 	emergency := c.newTerminal()
 	login := emergency.startLogin()

@@ -140,7 +140,7 @@ func followManual(t *testing.T, dir string) {
 
 	const call = `curl -w 'status %{http_code}' -H "Authorization: Bearer $(cat token)" https://api.example/deploy`
 	job("jeton login apps/deploy >token; "+call, "status 200", onGitHub("main", audience)...)
-	administer("jeton trust delete apps/deploy main")
+	administer("jeton trust delete apps/deploy/main")
 	job(call, "status 401")
 	job(step, "cannot log in", onGitHub("main", audience)...)
 }

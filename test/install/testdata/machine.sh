@@ -85,8 +85,8 @@ start_service() {
 # protect puts nginx in front of a service, as docs/protect/gateways.md describes.
 protect() {
 	developer jeton account create apps/ci
-	token=$(developer jeton token create apps/ci build)
-	developer jeton gateway nginx --require account=apps/ci --listen 127.0.0.1:8000 --service http://127.0.0.1:8080 >jeton.conf
+	token=$(developer jeton token create apps/ci/build)
+	developer jeton gateway nginx --require account=apps/ci --listen 127.0.0.1:8000 --upstream http://127.0.0.1:8080 >jeton.conf
 	echo 'server { listen 127.0.0.1:8080; return 200 "Hello, $http_remote_user"; }' >>jeton.conf
 	mv jeton.conf /etc/nginx/conf.d/
 	nginx

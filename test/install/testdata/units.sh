@@ -32,14 +32,14 @@ pid() { systemctl show -p MainPID --value "$(unit "$1" "$2")"; }
 configure() {
 	mkdir -p "/etc/jeton-$1/${2%/*}"
 	jeton account create "$2"
-	jeton token create "$2" host --expires 40s --renewable --output-file "/etc/jeton-$1/$2.token"
+	jeton token create "$2/host" --expires 40s --renewable --output-file "/etc/jeton-$1/$2.token"
 	printf 'JETON_URL=%s\n%s\n' "$JETON_URL" "$3" >"/etc/jeton-$1/$2.conf"
 }
 
 # guard SERVICE PORT
 guard() {
 	configure guard "$1" "GUARD_OPTIONS=--listen $2 --upstream $JETON_URL --access-log /var/log/jeton-guard/$1/access.log"
-	jeton service create "$1" --url "http://127.0.0.1:$2" --public /readyz --rule 'callers: accounts=shop/web,bank/night-batch'
+	jeton service create "$1" --service-url "http://127.0.0.1:$2" --public /readyz --rule 'callers: accounts=shop/web,bank/night-batch'
 	systemctl enable --now "$(unit guard "$1")"
 	eventually curl -fsS "http://127.0.0.1:$2/readyz"
 }
