@@ -46,7 +46,8 @@ func (p *player) openSession() (session string) {
 // borrow checks a token as a guard does. The player's route must be GET /_jeton/auth.
 func (p *player) borrow(session, token string) (yes lending.Yes) {
 	a := p.as(token).must(request{query: "service=" + p.named(usual), options: []nodetest.Option{
-		nodetest.Header("X-Jeton-Guard", session), nodetest.Header("X-Forwarded-Method", http.MethodGet), nodetest.Header("X-Forwarded-Uri", "/"),
+		nodetest.Header("X-Jeton-Guard", session), nodetest.Header("X-Jeton-Guard-Floor", "0"),
+		nodetest.Header("X-Forwarded-Method", http.MethodGet), nodetest.Header("X-Forwarded-Uri", "/"),
 	}})
 	story.Decode(p.t, a.Header.Get("X-Jeton-Yes"), &yes)
 	return yes
@@ -127,7 +128,7 @@ func reportAndOpenSessions(p *player) {
 	p.at(p.t, "PUT "+servicePath, p.member).must(request{body: `{"outage":"24h"}`})
 	for range 1999 {
 		var opened lending.Response
-		story.Decode(p.t, p.must(request{body: encode(lending.Request{Name: padded(1000), Level: fsm.Level, Floor: new(uint64)})}).Body, &opened)
+		story.Decode(p.t, p.must(request{body: encode(lending.Request{Name: padded(1000), Level: fsm.Level})}).Body, &opened)
 		if opened.Terms == nil || opened.Terms.Outage == 0 {
 			p.t.Fatal("the guard gets no outage time")
 		}
