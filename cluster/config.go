@@ -114,7 +114,8 @@ type Config struct {
 	Logger   *slog.Logger
 	Timing   Timing
 	// Floor is the lowest feature level at which this node works with others; 0: any. StoredLevel returns the
-	// level that Dir has reached, and changes nothing there. It is needed only with a Floor.
+	// level that Dir has reached, or 0 without a state, and changes nothing there.
+	// It is needed only with a Floor.
 	Floor       int
 	StoredLevel func() int
 	// Removed is called once, when this node learns that it was removed from the cluster;

@@ -6,18 +6,28 @@ import (
 	"strings"
 )
 
-// refuseOldMembers returns an error if the cluster is below Config.Floor, and a running member cannot reach it.
+// refuseOldMembers returns an error if the directory is below Config.Floor, and a running member cannot reach it.
 // Such a member could not read this node's entries. The check comes before the log is opened, so that the
-// previous release can still start on this directory.
-func (c *Cluster) refuseOldMembers() error {
-	if c.cfg.Floor == 0 || len(c.book.IDs()) < 2 || c.cfg.StoredLevel() >= c.cfg.Floor {
-		return nil
+// previous release can still start on this directory. watch continues the check once Raft runs.
+func (c *Cluster) refuseOldMembers() (watch func(), err error) {
+	if c.cfg.Floor == 0 || len(c.book.IDs()) < 2 {
+		return func() {}, nil
 	}
-	if err := c.findOldMembers(); err != nil {
-		return err
+	switch stored := c.cfg.StoredLevel(); {
+	case stored >= c.cfg.Floor:
+		return func() {}, nil
+	case stored == 0:
+		return c.watchAfterCatchUp, nil
 	}
-	c.background.Go(c.watchOldMembers)
-	return nil
+	return c.watchOldMembers, c.findOldMembers()
+}
+
+// watchAfterCatchUp is watchOldMembers for a node without a state. It first learns the cluster's level, because a
+// member with a leftover node.max_feature_level may announce less than that.
+func (c *Cluster) watchAfterCatchUp() {
+	if index, err := c.ReadIndex(c.ctx); err == nil && c.cfg.Machine.Wait(c.ctx, index) == nil {
+		c.watchOldMembers()
+	}
 }
 
 // watchOldMembers stops this node if an old member starts after it, and before the level has risen.

@@ -106,3 +106,36 @@ func TestAtTheFloorAnOldMemberKeepsNoOtherFromStarting(t *testing.T) {
 	tm.startWithFloor(tm.members[0])
 	tm.leader()
 }
+
+// joinWithFloor adds a node of the release that startWithFloor starts.
+func (tm *team) joinWithFloor() *member {
+	tm.t.Helper()
+	m := tm.newMember("new")
+	m.level = testFloor + 1
+	m.requestJoin(tm.newToken(tm.leader()))
+	tm.startWithFloor(m)
+	return m
+}
+
+func TestANewReleaseThatJoinsMembersBelowItsFloorStops(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	m := newTeam(t, 1).joinWithFloor()
+	m.team.eventually("the new node to stop", func() bool { return len(m.fatal) > 0 })
+	testkit.WantError(t, <-m.fatal, "[n0]", "stop all nodes")
+}
+
+func TestALeftoverCapKeepsNoNodeFromJoiningAClusterAtTheFloor(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	tm := newTeam(t, 3)
+	tm.restartWithLevels(testFloor, testFloor, testFloor)
+	tm.waitLevel(testFloor)
+	tm.members[2].upgrade(firstLevel)
+
+	m := tm.joinWithFloor()
+	tm.waitLevel(testFloor)
+	if len(m.fatal) > 0 {
+		t.Error(<-m.fatal)
+	}
+}

@@ -226,7 +226,10 @@ func (m *member) tryOpen(bootstrap bool) error {
 	if err != nil {
 		t.Fatal(err)
 	}
-	previous := m.machine
+	stored := 0
+	if m.machine != nil {
+		stored = m.machine.level()
+	}
 	m.machine = newMachine()
 	m.registry = &registry{machine: m.machine, ca: m.team.ca}
 	cert := m.cert
@@ -246,7 +249,7 @@ func (m *member) tryOpen(bootstrap bool) error {
 		Bootstrap:   bootstrap,
 		Level:       m.level,
 		Floor:       m.floor,
-		StoredLevel: previous.level,
+		StoredLevel: func() int { return stored },
 		Machine:     m.machine,
 		Registry:    m.registry,
 		Topics:      map[string]Handler{"name": func(context.Context, []byte) ([]byte, error) { return []byte(m.self.Name), nil }, "slow": answerSlowly},

@@ -26,7 +26,7 @@ type CallKey struct {
 	Address string `json:"address,omitempty"`
 	Token   string `json:"token,omitempty"`
 
-	// These describe refused calls, and need ReasonsLevel. The others are set only together with Reason.
+	// These describe refused calls. The others are set only together with Reason.
 	Reason      string `json:"reason,omitempty"`
 	TokenName   string `json:"token_name,omitempty"`
 	Fingerprint string `json:"fingerprint,omitempty"`

@@ -61,8 +61,7 @@ func (s *State) TokenSettings() TokenSettings {
 	return *s.tokenSettings
 }
 
-// setTokenSettings keeps no record of unset settings, so that older releases can read a backup
-// that needs nothing else of level 3.
+// setTokenSettings keeps no record of unset settings, as in the states of earlier releases.
 func (s *State) setTokenSettings(settings TokenSettings) {
 	if len(settings.Audiences) == 0 {
 		settings.Audiences = nil // as after a snapshot

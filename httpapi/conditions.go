@@ -16,7 +16,7 @@ import (
 const maxETags = 8
 
 // withConditions returns the parameters of a conditional route. Jeton's client sends these and
-// not the headers, because a node of an earlier release would ignore a header and make the change.
+// not the headers.
 func withConditions(others params) params {
 	all := params{"if_match": entityTag, "if_none_match": oneOf("*")}
 	maps.Copy(all, others)

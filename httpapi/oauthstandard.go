@@ -35,7 +35,7 @@ type standardToken struct {
 	Scope       string `json:"scope,omitempty"`
 	// Audiences lets a client see that the token is bound, because its request may be ignored.
 	Audiences []string `json:"aud,omitempty"`
-	// Service confirms that the token is confined, because an older node ignores that parameter.
+	// Service confirms that the token is confined.
 	Service     string `json:"service,omitempty"`
 	ServiceURL  string `json:"service_url,omitempty"`
 	ServiceRoot string `json:"service_root,omitempty"`

@@ -3,7 +3,6 @@ package node
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"time"
 
@@ -46,29 +45,9 @@ type SurvivorMember struct {
 	HTTPAddress      string `json:"http_address"`
 }
 
-// Inspect reports what a member's data directory holds, and changes nothing. The node must
-// be stopped.
-func Inspect(dir string, log *slog.Logger) (Survivor, error) {
-	return RecoverOptions{Dir: dir, Logger: log}.examine(func(*identity, *survivorDisk) error { return nil })
-}
-
-// DryRun is Inspect, but also builds the new store and deletes it again, to check room and permissions. If only
-// that fails, DryRun returns the Survivor together with the error.
+// DryRun reports what a stopped member's data directory holds. It also builds the new store and deletes it again, to
+// check room and permissions. If only that fails, DryRun returns the Survivor together with the error.
 func DryRun(o RecoverOptions) (Survivor, error) {
-	return o.examine(func(id *identity, disk *survivorDisk) error {
-		r, err := o.plan(id, disk.summary)
-		if err != nil {
-			return err
-		}
-		undo, err := o.build(id, disk, r)
-		if err != nil {
-			return err
-		}
-		return undo()
-	})
-}
-
-func (o RecoverOptions) examine(check func(*identity, *survivorDisk) error) (Survivor, error) {
 	id, unlock, err := lockSurvivor(o.Dir)
 	if err != nil {
 		return Survivor{}, err
@@ -82,7 +61,15 @@ func (o RecoverOptions) examine(check func(*identity, *survivorDisk) error) (Sur
 		return Survivor{}, err
 	}
 	defer disk.Close()
-	return disk.summary, check(id, disk)
+	r, err := o.plan(id, disk.summary)
+	if err != nil {
+		return disk.summary, err
+	}
+	undo, err := o.build(id, disk, r)
+	if err != nil {
+		return disk.summary, err
+	}
+	return disk.summary, undo()
 }
 
 // lockSurvivor keeps out a waiting node and a second recovery, which could both change the identity.

@@ -15,8 +15,8 @@ func (n *Node) maxLevel() int {
 	return min(n.state.Level(), cmp.Or(n.opts.Settings.NodeMaxFeatureLevel, n.state.Level()))
 }
 
-// storedLevel returns a feature level that the data directory has reached, or 0 if it cannot be read.
-// Opening the log then reports the cause.
+// storedLevel returns a feature level that the data directory has reached, or 0 if it has no readable state.
+// Opening the log reports any damage.
 func (n *Node) storedLevel() int {
 	if n.id.Level >= fsm.OldestLevel {
 		return n.id.Level
@@ -28,7 +28,7 @@ func (n *Node) storedLevel() int {
 	}
 	defer remains.Close()
 	m := fsm.New()
-	if _, err := remains.Read(m); err != nil {
+	if _, err := remains.Read(m); err != nil || m.Current().Cluster() == nil {
 		return 0
 	}
 	return m.Current().Level()

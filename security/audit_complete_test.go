@@ -160,7 +160,7 @@ func TestEveryUseCaseAuditsItsAuthorization(t *testing.T) {
 				n.Audited.Recorded()
 				_ = o.Call(WithRequest(t.Context(), &Request{ID: "r1"}), c.who)
 				access := slices.DeleteFunc(n.Audited.Recorded(), func(s string) bool { return !strings.HasPrefix(s, "access_") })
-				everybodys := slices.Contains([]string{"WhoAmI", "HasPrivileges", "UserPrivileges", "ChangePassword", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "Addresses", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}, o.Name)
+				everybodys := slices.Contains([]string{"WhoAmI", "HasPrivileges", "UserPrivileges", "ChangePassword", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "Addresses", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}, o.Name)
 				want := c.want
 				if o.Name == "RenewGuard" || o.Name == "Recheck" || o.Name == "ReportProxy" { // no privilege grants these
 					want = "access_denied"

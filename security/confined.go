@@ -12,7 +12,7 @@ import (
 )
 
 // An access token that is confined to a service passes only that service's rules, so the service cannot
-// use it anywhere else. The record needs feature level 6, so no member of an earlier release ever has one.
+// use it anywhere else.
 
 // checkServiceName does not say whether the service exists: the caller may not be allowed to know.
 func checkServiceName(name string) error {

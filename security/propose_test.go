@@ -7,6 +7,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/testing/servicetest"
+	"jeton/internal/testing/testkit"
 	"jeton/security/account"
 )
 
@@ -128,6 +129,16 @@ func TestAChangeWaitsForALevelThatAllMembersSupport(t *testing.T) {
 	if err := errors.Join(n.CheckLevel(t.Context(), &fsm.DeleteServiceToken{}), <-raised); err != nil {
 		t.Error(err)
 	}
+}
+
+// A leader of 0.9.0 raises no level while a member is down.
+func TestARefusalBelowTheFloorNamesTheMemberThatIsDown(t *testing.T) {
+	testkit.Long(t)
+	w := newWorld(t)
+	n := w.node()
+	w.node().Dead = true
+	n.bootstrapAtFirstLevel(w.Secret(password))
+	expectError(t, n.CheckLevel(t.Context(), &fsm.DeleteServiceToken{}), &UpgradeError{Unreachable: []string{"node-1"}})
 }
 
 type anyURL struct{}

@@ -235,7 +235,7 @@ func (p *Provider) settings() map[string]string {
 		"claims.principal":        p.cfg.NameClaim,
 		"claims.groups":           p.cfg.GroupClaim,
 		"claims.groups_delimiter": p.cfg.GroupDelimiter,
-		"claims.userinfo_groups":  strings.TrimPrefix(strconv.FormatBool(p.cfg.UserinfoGroups), "false"), // as at earlier releases, which lack it
+		"claims.userinfo_groups":  strings.TrimPrefix(strconv.FormatBool(p.cfg.UserinfoGroups), "false"), // nodes of 0.9.0 compare it with ""
 		"claims.trust_email":      strconv.FormatBool(p.cfg.TrustEmail),
 	}
 }

@@ -12,7 +12,7 @@ const (
 )
 
 // Disk has the best and the worst of three successive measurements of a small write. Best is zero if they are unknown,
-// as for a node that has just started or runs an earlier release.
+// as for a node that has just started.
 type Disk struct {
 	Best  time.Duration `json:"best"`
 	Worst time.Duration `json:"worst"`

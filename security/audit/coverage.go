@@ -32,7 +32,7 @@ const (
 
 	NoSummaries Cause = "an older release did not record what guards admitted"
 	NotReported Cause = "their reports may be lost, and only their access logs have them"
-	NotPolled   Cause = "one has not sent its last reports: it is slow, gone or of an older release"
+	NotPolled   Cause = "one has not sent its last reports: it is slow or gone"
 	InOutage    Cause = "they may be running on the service's outage time"
 )
 

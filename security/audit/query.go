@@ -28,7 +28,7 @@ type Query struct {
 	Since  time.Time `json:"since,omitzero"`
 	Until  time.Time `json:"until,omitzero"` // inclusive
 	// SkipRoutine leaves out successful logins, logouts and renewals. A node also skips its file of OAuth events,
-	// with the revocations in it. A node of an earlier release ignores the field.
+	// with the revocations in it.
 	SkipRoutine bool `json:"skip_routine,omitempty"`
 	// Limit is how many of the newest events to return.
 	Limit int `json:"limit"`

@@ -117,7 +117,7 @@ func ParseKey(jwk []byte) (Key, error) {
 		return Key{}, err
 	}
 	if parsed.Algorithm == string(fullySpecifiedEdDSA) {
-		parsed.Algorithm = string(jose.EdDSA) // members of earlier releases can read this name
+		parsed.Algorithm = string(jose.EdDSA) // the same algorithm, under the name that stored keys have
 	}
 	if alg := jose.SignatureAlgorithm(parsed.Algorithm); alg != "" {
 		if !slices.Contains(algorithms, alg) {

@@ -30,7 +30,7 @@ func recovery(t *testing.T, bin string, lose func(data string) error) story {
 
 	data := filepath.Join(s.Dir, "data")
 	lost := lose(data)
-	before, err := node.Inspect(data, slog.New(slog.DiscardHandler))
+	before, err := node.DryRun(node.RecoverOptions{Dir: data, NodeName: s.Name, Logger: slog.New(slog.DiscardHandler)})
 	if err := errors.Join(lost, err); err != nil {
 		t.Fatal(err)
 	}

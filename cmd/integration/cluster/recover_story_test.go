@@ -19,7 +19,7 @@ import (
 
 func inspect(t *testing.T, n *nodetest.Node) node.Survivor {
 	t.Helper()
-	s, err := node.Inspect(story.DataDir(n), slog.New(slog.DiscardHandler))
+	s, err := node.DryRun(story.RecoverOptions(n))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func TestAnInterruptedRecoveryResumes(t *testing.T) {
 			if err := survivor.TryStart(""); err == nil || !strings.Contains(err.Error(), "node recover --confirm") {
 				t.Fatalf("start after a crash at %s: %v", at, err)
 			}
-			if _, err := node.Inspect(story.DataDir(survivor), slog.New(slog.DiscardHandler)); err == nil {
+			if _, err := node.DryRun(story.RecoverOptions(survivor)); err == nil {
 				t.Errorf("after a crash at %s it is looked at as if nothing had happened", at)
 			}
 		}
@@ -165,7 +165,7 @@ func TestOnlyAStoppedMemberIsRecovered(t *testing.T) {
 		if _, err := node.Recover(t.Context(), story.RecoverOptions(n)); err == nil || !strings.Contains(err.Error(), "in use") {
 			t.Errorf("of a node that runs: %v", err)
 		}
-		if _, err := node.Inspect(story.DataDir(n), slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "in use") {
+		if _, err := node.DryRun(story.RecoverOptions(n)); err == nil || !strings.Contains(err.Error(), "in use") {
 			t.Errorf("a look at a node that runs: %v", err)
 		}
 		none := node.RecoverOptions{Dir: t.TempDir(), Logger: slog.New(slog.DiscardHandler)}

@@ -34,7 +34,7 @@ func TestOfTwoVotersTheDamagedOneKeepsItsFiles(t *testing.T) {
 
 		starting := s.begin(n)
 		s.awaitLog("has not been repaired, and keeps its files")
-		_, err := node.Inspect(story.DataDir(n), story.RecoverOptions(n).Logger)
+		_, err := node.DryRun(story.RecoverOptions(n))
 		testkit.WantError(t, err, "is in use")
 		starting.End()
 		if testkit.ReadFile(t, story.LogFile(n)) != damaged {
@@ -57,7 +57,7 @@ func TestALoneNodeStopsAndRecoversWhatCanBeTrusted(t *testing.T) {
 		if testkit.WantError(t, err, story.LogFile(n)+" is damaged", "no other member", runbook); strings.Contains(err.Error(), "\n") {
 			t.Errorf("the message has several lines: %v", err)
 		}
-		survivor, err := node.Inspect(story.DataDir(n), story.RecoverOptions(n).Logger)
+		survivor, err := node.DryRun(story.RecoverOptions(n))
 		if err != nil || survivor.Damage == "" || survivor.LastIndex < before || survivor.LastIndex >= survivor.HadIndex {
 			t.Fatalf("%+v, %v; the revocation follows index %d", survivor, err, before)
 		}
@@ -129,7 +129,7 @@ func TestNodesThatLoseTheirLogsTogetherSaveTheirStates(t *testing.T) {
 		testkit.Eventually(t, "all to ask for a repair", func() bool { return s.log.Count("asks the cluster to replace it") == 3 })
 		for _, n := range s.Nodes {
 			n.Drop()
-			if _, err := node.Inspect(story.DataDir(n), story.RecoverOptions(n).Logger); err != nil {
+			if _, err := node.DryRun(story.RecoverOptions(n)); err != nil {
 				t.Errorf("%s: %v", n.Name, err)
 			}
 		}

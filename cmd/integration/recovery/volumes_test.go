@@ -93,7 +93,7 @@ func TestANodeThatHasLostTheListOfMembersAsksForSeedHosts(t *testing.T) {
 		s.must(os.RemoveAll(filepath.Dir(story.LogFile(n))))
 		testkit.WantError(t, n.TryStart(""), "it has lost the list of members", "set discovery.seed_hosts")
 		// A look at the disk must not leave an empty directory, which would pass for a volume that is not mounted.
-		_, err := node.Inspect(story.DataDir(n), story.RecoverOptions(n).Logger)
+		_, err := node.DryRun(story.RecoverOptions(n))
 		testkit.WantError(t, err, "nothing before the damage can be recovered")
 		seeds = []string{s.Leader().TransportAddress()}
 		n.Restart()

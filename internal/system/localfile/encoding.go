@@ -1,6 +1,7 @@
 package localfile
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -12,11 +13,14 @@ import (
 
 const (
 	byteOrderMark = "\uFEFF"
+	replacement   = "\uFFFD"
 	ctrlZ         = "\x1a" // Windows' copy command appends it
 )
 
 // ErrNotUTF8 completes the sentence "line 3 …".
 var ErrNotUTF8 = errors.New("is not UTF-8 text, but perhaps Windows-1252 (ANSI) or Latin-1: save the file as UTF-8")
+
+var errUTF16 = errors.New("is not valid UTF-16, perhaps because other text was appended: save the whole file as UTF-8")
 
 var errNUL = errors.New("has NUL bytes, so it may be UTF-16 without a byte order mark, UTF-32 or binary data: save the whole file as UTF-8 text")
 
@@ -42,6 +46,10 @@ func DecodeLeniently(data []byte) (string, error) { return decode(data, true) }
 
 func decode(data []byte, lenient bool) (string, error) {
 	text := withLineFeeds(toUTF8(data))
+	// The decoder puts this character in the place of invalid UTF-16, which would change a password unnoticed.
+	if before, _, replaced := strings.Cut(text, replacement); replaced && !bytes.Contains(data, []byte(replacement)) {
+		return "", &EncodingError{1 + strings.Count(before, "\n"), errUTF16}
+	}
 	number := 0
 	for line := range strings.Lines(text) {
 		number++
@@ -70,5 +78,8 @@ func withLineFeeds(text string) string {
 // not valid UTF-8, because a bad byte in a comment need not spoil a whole file.
 func toUTF8(data []byte) string {
 	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), data) // replaces invalid UTF-16, and never fails
+	if bytes.HasSuffix(data, []byte(ctrlZ)) {                               // after UTF-16, that one byte is half a character
+		text = bytes.TrimSuffix(text, []byte(replacement))
+	}
 	return strings.TrimSuffix(string(text), ctrlZ)
 }

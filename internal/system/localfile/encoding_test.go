@@ -21,10 +21,17 @@ func TestATextIsTheSameHoweverItIsSaved(t *testing.T) {
 
 func TestTheCtrlZOfWindowsCopyIsDropped(t *testing.T) {
 	for way, save := range testkit.WaysToSave() {
-		if got, err := localfile.Secret([]byte(save("пароль\n\x1a"))); got != "пароль" || err != nil {
-			t.Errorf("%s: %q, %v", way, got, err)
+		for _, data := range []string{save("пароль\n\x1a"), save("пароль\n") + "\x1a"} {
+			if got, err := localfile.Secret([]byte(data)); got != "пароль" || err != nil {
+				t.Errorf("%s: %q, %v", way, got, err)
+			}
 		}
 	}
+}
+
+func TestAByteAfterUTF16IsNoPartOfAPassword(t *testing.T) {
+	_, err := localfile.Secret([]byte("\xff\xfep\x00w\x00\n"))
+	testkit.WantError(t, err, "line 1 is not valid UTF-16")
 }
 
 func TestEveryReaderNamesUTF16WithoutAMark(t *testing.T) {

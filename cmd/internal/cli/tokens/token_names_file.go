@@ -123,10 +123,12 @@ func readNames(text, account string) (list nameList, err error) {
 	}
 }
 
-// isTitle reports whether a row of CSV has only one cell, with several words. Any other row above the header may be a
-// token in a file that was sorted, and skipping it would leave that token valid.
+// isTitle reports whether a row of CSV has only one cell, with several words that name no account and are no table's
+// header. Any other row above the header may be a token in files that were sorted or joined, and skipping it would
+// leave that token valid.
 func isTitle(cells []string) bool {
-	return strings.Contains(strings.TrimSpace(cells[0]), " ") && strings.TrimSpace(strings.Join(cells[1:], "")) == ""
+	words := strings.Fields(cells[0])
+	return len(words) > 1 && !strings.Contains(cells[0], "/") && asHeader(words) == nil && strings.TrimSpace(strings.Join(cells[1:], "")) == ""
 }
 
 func namesItsAccount(cells []string) bool {

@@ -1,6 +1,7 @@
 package tokens
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,7 +17,7 @@ func TestAListOfNamesIsReadAsPeopleSaveIt(t *testing.T) {
 		"CSV after grep":    "shop/web,a,index,\nshop/web,'-b,index,\n",
 		"spreadsheet":       "sep=;\nNote;Name;Service_Account\n\"two\nlines\";a;shop/web\n;;\nsee #12;-b;shop/web\n",
 		"tabs and quotes":   "\"service_account\"\t\"name\"\n\"shop/web\"\t\"a\"\nshop/web\t-b\n",
-		"title":             "Unused tokens of shop/web;;\n;;\nservice_account;name;type\nshop/web;a;index\nshop/web;-b;index\n",
+		"title":             "Unused tokens of the shop;;\n;;\nservice_account;name;type\nshop/web;a;index\nshop/web;-b;index\n",
 		"sorted CSV":        "shop/web,a,index\nservice_account,name,type\nshop/web,-b,index\n",
 		"account then name": "shop/web a\nshop/web -b\n",
 	} {
@@ -54,5 +55,14 @@ func TestATitleIsNeverTakenForAToken(t *testing.T) {
 	} {
 		_, err := readNames(text, "shop/web")
 		testkit.WantError(t, err, "row 1: it is above the header in row 3: remove it if it is a title")
+	}
+}
+
+func TestATokenAboveTheHeaderIsNeverTakenForATitle(t *testing.T) {
+	for _, above := range []string{"shop/web host1", "shop/web/host1 leaked", "NAME  NODES\nhost1  all", "shop/web/host1  all  never"} {
+		list, err := readNames(above+"\naccount,name\nshop/web,host2\n", "shop/web")
+		if err == nil && !slices.Contains(list.names, "shop/web/host1") {
+			t.Errorf("%q was skipped: %v", above, list.names)
+		}
 	}
 }
