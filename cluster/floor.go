@@ -54,7 +54,7 @@ func (c *Cluster) findOldMembers() error {
 		return nil
 	}
 	slices.Sort(names)
-	return fmt.Errorf("the members [%s] hold the cluster below feature level %d, so it cannot be upgraded node by node: "+
-		"stop all nodes, remove their setting node.max_feature_level, and start all of them with this release; "+
-		"or start the previous release here again", strings.Join(names, ", "), c.cfg.Floor)
+	return fmt.Errorf("the members [%s] hold the cluster below feature level %d, so this release cannot run beside them: "+
+		"start the previous release here again, and bring the cluster to that level with 0.9.0 and without node.max_feature_level; "+
+		"or stop all nodes, and upgrade them together; see `jeton docs upgrade`", strings.Join(names, ", "), c.cfg.Floor)
 }

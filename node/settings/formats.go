@@ -225,7 +225,7 @@ func countFormat(field *int, least, most int) format {
 // featureLevelFormat refuses a level at which this release could change nothing.
 func featureLevelFormat(field *int) format {
 	f := countFormat(field, fsm.OldestLevel, 1000)
-	f.allowed += "; to upgrade a cluster of a lower level, stop all nodes, remove this setting, and start all of them with this release"
+	f.allowed += "; a cluster of a lower level must first run 0.9.0 without this setting, or else stop all nodes; see `jeton docs upgrade`"
 	return f
 }
 

@@ -83,15 +83,18 @@ func TestARestoreFailsIfTheRequestedCAWasNotRestored(t *testing.T) {
 
 // A scheduled backup seals the CA's key with the bytes of its passphrase file.
 func TestAPassphraseFileThatIsNotUTF8OpensAScheduledBackup(t *testing.T) {
-	restoreWithFile(t, "caf\xe9 au lait, please", "is not UTF-8 text", `{"passphrase_base64":"Y2Fm6SBhdSBsYWl0LCBwbGVhc2U="}`)
+	const passphrase = "caf\xe9 au lait, please"
+	restoreWithFile(t, passphrase, passphrase, "is not UTF-8 text", `{"passphrase_base64":"Y2Fm6SBhdSBsYWl0LCBwbGVhc2U="}`)
 }
 
-// Up to 0.9.0, a node accepted any bytes as the passphrase of its scheduled backups.
+// Up to 0.9.0, a node accepted any bytes as the passphrase of a backup.
 func TestAPassphraseFileWithNULBytesStillOpensItsBackup(t *testing.T) {
-	restoreWithFile(t, "\xff random\x00bytes", "restored", `{"passphrase_base64":"/yByYW5kb20AYnl0ZXM="}`)
+	const file = "\xff random\x00bytes"
+	restoreWithFile(t, file, file, "restored", `{"passphrase_base64":"/yByYW5kb20AYnl0ZXM="}`)
+	restoreWithFile(t, file, "\uFFFD random\x00bytes", "restored", "\uFFFD random\\u0000bytes") // as backup save sent it
 }
 
-func restoreWithFile(t *testing.T, passphrase, stderr, sent string) {
+func restoreWithFile(t *testing.T, file, passphrase, stderr, sent string) {
 	t.Helper()
 	key, err := backup.Seal(passphrase, "c", "the key")
 	if err != nil {
@@ -103,7 +106,7 @@ func restoreWithFile(t *testing.T, passphrase, stderr, sent string) {
 	}
 	text := strings.Replace(story.BackupText(t), `{"certificate":"c"}`, string(ca), 1)
 	a := commandtest.NewStub(t, map[string]string{"POST /_jeton/backup/_restore": `{"backup":{}}`})
-	commandtest.Jeton(t, []string{"JETON_URL=" + a.URL}, text, "backup", "restore", "-", "--passphrase-file", testkit.TempFile(t, passphrase+"\r\n")).
+	commandtest.Jeton(t, []string{"JETON_URL=" + a.URL}, text, "backup", "restore", "-", "--passphrase-file", testkit.TempFile(t, file+"\r\n")).
 		Expect(t, exit.OK, "no differences\n", stderr)
 	if got := a.LastRequest(); !strings.Contains(got, sent) {
 		t.Errorf("asked %s", got)

@@ -23,10 +23,13 @@ func restorePassphrase(p *cli.Program, path string, of *bufio.Reader) (jetonclie
 		raw = localfile.Text(string(data))
 		return localfile.Secret(data)
 	}, path, cli.MaxSecretFile)
-	if err != nil && raw != "" && opens(raw, of) { // up to 0.9.0, a passphrase could have NUL bytes
-		return jetonclient.Secret(raw), nil
-	}
 	if err != nil {
+		// Up to 0.9.0, a passphrase could have NUL bytes, in a scheduled backup and in one of backup save.
+		for _, sealedWith := range []string{raw, string([]rune(raw))} {
+			if raw != "" && opens(sealedWith, of) {
+				return jetonclient.Secret(sealedWith), nil
+			}
+		}
 		return "", fmt.Errorf("--passphrase-file: %w", err)
 	}
 	p.Warn(cli.DoubtsAbout("the passphrase of --passphrase-file", passphrase))
