@@ -198,8 +198,7 @@ func (d *deployment) traceLeak(t *testing.T, log accessLog) {
 }
 
 func (s *site) repairExpired(t *testing.T) {
-	// A node's messages keep the spelling that earlier releases of the command know.
-	const repair, nodesRepair = "jeton token rotate apps/nightly/job --expires 90d", "jeton token rotate apps/nightly job --expires 90d"
+	const repair = "jeton token rotate apps/nightly/job --expires 90d"
 	s.must(t, "PUT", "/_jeton/service/shop/reports", `{"allow":{"nightly":{"accounts":["apps/nightly"]}}}`)
 	explain := []string{"service", "explain", "shop/reports", "--account", "apps/nightly"}
 	for _, c := range []struct {
@@ -210,7 +209,7 @@ func (s *site) repairExpired(t *testing.T) {
 		{"admin", []string{"token", "create", "apps/nightly/job"}}, {"admin", []string{"token", "rotate", "apps/nightly/job"}},
 	} {
 		stdout, stderr := s.command(t, c.user, "", c.args...)
-		if !strings.Contains(strings.ReplaceAll(stdout+stderr, nodesRepair, repair), repair) || strings.HasPrefix(stdout, "allowed") {
+		if !strings.Contains(stdout+stderr, repair) || strings.HasPrefix(stdout, "allowed") {
 			t.Errorf("jeton %s does not name the repair:\n%s%s", c.args, stdout, stderr)
 		}
 	}
