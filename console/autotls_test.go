@@ -43,7 +43,7 @@ func TestTheFleetPageNamesAGuardsProblemWithTLS(t *testing.T) {
 		s.kim.expect(200, ">lacks --tls auto<")(s.kim.open("fleet"))
 
 		mustPut(t, s.Node, "/_jeton/service/shop/web", `{}`) // a certificate needs a url
-		s.Do("POST", "/_jeton/service/shop/web/_lease", `{"name":"waiting","tls":{}}`, nodetest.Bearer(s.web))
+		s.Do("POST", "/_jeton/service/shop/web/_lease", `{"floor":0,"name":"waiting","tls":{}}`, nodetest.Bearer(s.web))
 		s.kim.expect(200, ">gets no certificate<")(s.kim.open("fleet"))
 	})
 }

@@ -11,7 +11,7 @@ import (
 // openGuard opens the session of a guard that never asks for a lease.
 func (s shop) openGuard(service, token, name string) {
 	s.t.Helper()
-	if a := s.Do("POST", "/_jeton/service/"+service+"/_lease", `{"name":"`+name+`"}`, nodetest.Bearer(token)); a.Status != 200 {
+	if a := s.Do("POST", "/_jeton/service/"+service+"/_lease", `{"floor":0,"name":"`+name+`"}`, nodetest.Bearer(token)); a.Status != 200 {
 		s.t.Fatal(a.Status, a.Body)
 	}
 }

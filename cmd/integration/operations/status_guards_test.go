@@ -22,23 +22,23 @@ func TestStatusCountsGuardsAndNamesThoseWithoutALease(t *testing.T) {
 		if status := w.Must("status"); strings.Contains(status, "guards") {
 			t.Errorf("without guards, the status is\n%s", status)
 		}
-		send := func(message string) nodetest.Answer {
-			return w.Node.Do(http.MethodPost, "/_jeton/service/shop/orders/_lease", message, nodetest.Bearer(w.Tokens["shop/orders"]))
+		send := func(fields string) nodetest.Answer {
+			return w.Node.Do(http.MethodPost, "/_jeton/service/shop/orders/_lease", `{"floor":0,`+fields+`}`, nodetest.Bearer(w.Tokens["shop/orders"]))
 		}
 		open := func(name string) (session string) {
-			return fmt.Sprintf(`"session":%q`, send(`{"name":"` + name + `"}`).JSON(t)["session"])
+			return fmt.Sprintf(`"session":%q`, send(`"name":"` + name + `"`).JSON(t)["session"])
 		}
 
 		idle, working := open(`idle\u001b[2J`), open("working")
-		send(`{` + working + `}`)
+		send(working)
 		w.Prints(w.Do("status -o json"), exit.OK, `"total": 2`, `"with_lease": 1`)
 		w.Has(w.Jeton("status"), exit.OK, "\nguards that hold a lease: 1 of 2\n",
 			`guards without a lease, which ask a node about every request: "idle\x1b[2J" of shop/orders at node0`, `check that they run`)
-		send(`{` + working + `,"end":true}`)
-		send(`{` + idle + `,"end":true}`)
+		send(working + `,"end":true`)
+		send(idle + `,"end":true`)
 
 		// A guard that ignores a recall suspends its service's leases.
-		send(`{` + open("hanging") + `}`)
+		send(open("hanging"))
 		w.Must("service", "create", "shop/orders", "--replace", "--rule", "web: accounts=shop/web")
 		open("next")
 		w.Has(w.Jeton("status"), exit.OK, `has delayed revocations: "next" of shop/orders at node0`, `the node's log names that guard`)

@@ -126,7 +126,7 @@ func (c company) findsCallsInMetrics(t *testing.T) {
 }
 
 func (c company) seesGuards(t *testing.T) {
-	story.Must(t, c.Leader(), "POST", orders+"/_lease", `{"name":"orders-1"}`, c.own)
+	story.Must(t, c.Leader(), "POST", orders+"/_lease", `{"floor":0,"name":"orders-1"}`, c.own)
 	text, _ := c.jeton(t, "service show shop/orders")
 	other, _ := c.jeton(t, "service show bank/ledger")
 	if !story.LineWith(text, "orders-1", c.Leader().Name) || !strings.Contains(other, "No guard") {
