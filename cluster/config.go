@@ -113,9 +113,9 @@ type Config struct {
 	Topics   map[string]Handler
 	Logger   *slog.Logger
 	Timing   Timing
-	// Floor is the lowest feature level at which this node works with others; 0: any. StoredLevel returns the
-	// level that Dir has reached, or 0 without a state, and changes nothing there.
-	// It is needed only with a Floor.
+	// Floor is the feature level that the cluster must reach before this node works with others; 0 if it is known
+	// to have reached it. StoredLevel returns the level that Dir has reached, or 0 without a state, and changes
+	// nothing there. It may be slow, and is called only if a member is below the Floor.
 	Floor       int
 	StoredLevel func() int
 	// Removed is called once, when this node learns that it was removed from the cluster;

@@ -13,17 +13,20 @@ func (c *Cluster) refuseOldMembers() (watch func(), err error) {
 	if c.cfg.Floor == 0 || len(c.book.IDs()) < 2 {
 		return func() {}, nil
 	}
+	if err = c.findOldMembers(); err == nil {
+		return c.watchOldMembers, nil
+	}
+	// A member with a leftover node.max_feature_level may announce less than the cluster's level.
 	switch stored := c.cfg.StoredLevel(); {
 	case stored >= c.cfg.Floor:
 		return func() {}, nil
 	case stored == 0:
 		return c.watchAfterCatchUp, nil
 	}
-	return c.watchOldMembers, c.findOldMembers()
+	return nil, err
 }
 
-// watchAfterCatchUp is watchOldMembers for a node without a state. It first learns the cluster's level, because a
-// member with a leftover node.max_feature_level may announce less than that.
+// watchAfterCatchUp is watchOldMembers for a node without a state. It first learns the cluster's level.
 func (c *Cluster) watchAfterCatchUp() {
 	if index, err := c.ReadIndex(c.ctx); err == nil && c.cfg.Machine.Wait(c.ctx, index) == nil {
 		c.watchOldMembers()

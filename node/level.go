@@ -15,13 +15,17 @@ func (n *Node) maxLevel() int {
 	return min(n.state.Level(), cmp.Or(n.opts.Settings.NodeMaxFeatureLevel, n.state.Level()))
 }
 
-// storedLevel returns a feature level that the data directory has reached, or 0 if it has no readable state.
+// floorAhead returns cluster.Config.Floor.
+func (n *Node) floorAhead() int {
+	if n.id.Level >= fsm.OldestLevel {
+		return 0
+	}
+	return fsm.OldestLevel
+}
+
+// storedLevel returns the feature level that the data directory has reached, or 0 if it has no readable state.
 // Opening the log reports any damage.
 func (n *Node) storedLevel() int {
-	if n.id.Level >= fsm.OldestLevel {
-		return n.id.Level
-	}
-	// Only the first start after an upgrade reads the state twice. Opening the log would change the directory.
 	remains, err := raftstore.ReadRemains(n.id.path(raftDir), n.id.path(savedDir), n.id.ID)
 	if err != nil {
 		return 0

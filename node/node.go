@@ -377,7 +377,7 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 		Roots:       n.certs.pool,
 		Bootstrap:   bootstrap,
 		Level:       n.maxLevel(),
-		Floor:       fsm.OldestLevel,
+		Floor:       n.floorAhead(),
 		StoredLevel: n.storedLevel,
 		Secret:      n.secret,
 		Hosts:       n.opts.Settings.SeedHosts,

@@ -76,8 +76,7 @@ func (g goldenGuard) verifiedRoot(t *testing.T, n *nodetest.Node, written time.T
 	return strings.TrimSpace(root)
 }
 
-// certificate speaks the guard protocol itself. If this package's tests imported jeton/client, every module that
-// imports the server would need a replace line for the client.
+// certificate speaks the guard protocol itself.
 func (g goldenGuard) certificate(t *testing.T, n *nodetest.Node) *x509.Certificate {
 	t.Helper()
 	send := func(r lending.Request) (response lending.Response) {

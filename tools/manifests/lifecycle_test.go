@@ -147,9 +147,9 @@ func TestTheAuditLogIsOnAndFitsTheVolumeUnlessSettingsSayOtherwise(t *testing.T)
 	}
 }
 
-func TestTheFeatureLevelIsHeldInTheEnvironmentWhereAnOlderReleaseToleratesIt(t *testing.T) {
-	pod := decode[apps.StatefulSet](t, render(t, "maxFeatureLevel: 12")["statefulset.yaml"], 0).Spec.Template.Spec
-	if env := pod.Containers[0].Env; !slices.Contains(env, core.EnvVar{Name: "JETON_NODE_MAX_FEATURE_LEVEL", Value: "12"}) {
+func TestTheFeatureLevelIsHeldInTheEnvironment(t *testing.T) {
+	pod := decode[apps.StatefulSet](t, render(t, "maxFeatureLevel: 17")["statefulset.yaml"], 0).Spec.Template.Spec
+	if env := pod.Containers[0].Env; !slices.Contains(env, core.EnvVar{Name: "JETON_NODE_MAX_FEATURE_LEVEL", Value: "17"}) {
 		t.Errorf("the environment is %v", env)
 	}
 }

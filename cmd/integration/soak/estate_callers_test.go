@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"jeton/client"
+	"jeton/client/sleep"
 	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/spec"
 	"jeton/internal/testing/testkit"
@@ -69,7 +70,7 @@ func (e *estate) startCaller(h *holder) {
 	login := client.Login{Account: h.token.name.Account, Token: client.File(h.token.path), Service: h.guard.service, Roles: h.only}
 	timer, stopTimer := context.WithCancel(e.ctx)
 	e.calls.Go(func() { // the timer of systemd
-		for sleep(timer, 30*time.Second) {
+		for sleep.For(timer, 30*time.Second) {
 			if !h.token.unattended() {
 				commandtest.Run(e.t, []string{"jeton", "token", "renew", "--token-file", h.token.path}, nil, &log, &log, e.allNodes())
 			}
@@ -100,7 +101,7 @@ func (e *estate) keepCalling(h *holder, transport http.RoundTripper, base string
 		defer close(done)
 		defer with.CloseIdleConnections()
 		for who := (caller{holder: h, request: usualRequest(spec.New(), h.guard.service)}); ; {
-			if e.call(&h.guard.entrance, who, with, base, false); !sleep(ctx, h.every) {
+			if e.call(&h.guard.entrance, who, with, base, false); !sleep.For(ctx, h.every) {
 				return
 			}
 		}

@@ -3,7 +3,6 @@
 package soak_test
 
 import (
-	"context"
 	"time"
 
 	"jeton/cmd/internal/commandtest"
@@ -20,15 +19,6 @@ type guard struct {
 	address string
 	contact contact
 	server  *commandtest.Server
-}
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // replaceGuards starts a guard for each service that has none.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/internal/testing/spec"
 )
 
@@ -41,7 +42,7 @@ func (c *contact) note(reaches bool, delay time.Duration) {
 
 // watchContacts keeps the contacts of all guards and callers up to date until the run ends.
 func (e *estate) watchContacts() {
-	for sleep(e.ctx, 250*time.Millisecond) {
+	for sleep.For(e.ctx, 250*time.Millisecond) {
 		e.locked(func() {
 			for _, g := range e.guards {
 				g.contact.note(g.process%2 == 0 && g.alone.IsZero() && e.canLogIn(g.token), catchingUp)

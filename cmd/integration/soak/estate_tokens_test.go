@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"jeton/client/sleep"
 	"jeton/internal/testing/spec"
 )
 
@@ -48,7 +49,7 @@ func (e *estate) newTokenFile(name spec.Name, enrolled bool, unattended func() b
 	}
 	e.deliver(f)
 	e.calls.Go(func() {
-		for hindered := time.Now(); sleep(e.ctx, 5*time.Second); {
+		for hindered := time.Now(); sleep.For(e.ctx, 5*time.Second); {
 			value, _ := os.ReadFile(f.path) // it is replaced in one step
 			var overdue bool
 			e.locked(func() {
