@@ -12,9 +12,7 @@ import (
 	"time"
 )
 
-// guardOverlay adds the file that sets newClientGuard. This package's tests must not import jeton/client
-// themselves: go mod tidy loads them in every module that imports the server, which would then need a
-// replace line for it.
+// guardOverlay adds the file that sets newClientGuard. The simulations of real guards run only with it.
 const guardOverlay = "cluster/testdata/guards.json"
 
 var newClientGuard func(nodes, service string, network http.RoundTripper, clock func() time.Duration, next http.Handler) clientGuard
