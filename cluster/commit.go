@@ -148,8 +148,12 @@ func (c *Cluster) handleSubmit(ctx context.Context, how, from string, body []byt
 	if err != nil {
 		return nil, &peer.Refusal{Reason: err.Error()}
 	}
+	_, ready := c.leading()
 	for _, entry := range entries {
-		if err := c.cfg.Machine.Check(entry); err != nil {
+		switch err := c.cfg.Machine.Check(entry); {
+		case err != nil && !ready: // its state may still lack the cluster's feature level
+			return nil, peer.ErrNotLeader
+		case err != nil:
 			return nil, &peer.Refusal{Reason: err.Error()}
 		}
 	}

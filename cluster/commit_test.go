@@ -340,3 +340,19 @@ func TestEntriesOfOneMessageFailOnlyTogether(t *testing.T) {
 		}
 	}
 }
+
+// A node that has restarted, even a new leader, is at the first level until it has applied its log.
+func TestOnlyALeaderThatIsReadyRefusesAnEntryForGood(t *testing.T) {
+	t.Parallel()
+	tm := newTeam(t, 2)
+	leader := tm.leader()
+	for _, m := range tm.members {
+		m.machine.checkWith(errors.New("above the level"))
+		_, err := m.revoke(t.Context(), m.self.ID, []byte(`{"id":"later"}`))
+		if m == leader {
+			wantRefusal(t, err, "above the level")
+		} else if !errors.Is(err, peer.ErrNotLeader) {
+			t.Errorf("%v, want an error after which the member tries again", err)
+		}
+	}
+}

@@ -37,14 +37,8 @@ func mostSegments() string {
 	return encode(service.Service{Mode: service.Enforce, Allow: map[string]service.Rule{"paths": {Accounts: []string{"*/*"}, Paths: longPaths(2000)}}})
 }
 
-func rulesForm(name string) url.Values {
-	form := url.Values{"service": {name}, "mode": {service.Enforce}, "sure": {"yes"}}
-	for i, path := range longPaths(900) {
-		for field, value := range map[string]string{"allow": fmt.Sprint("r", i), "allow_accounts": "*/*", "allow_roles": "", "allow_methods": "", "allow_paths": path} {
-			form.Add(field, value)
-		}
-	}
-	return form
+func serviceForm(name string) url.Values {
+	return url.Values{"service": {name}, "mode": {service.Enforce}, "public": {strings.Join(longPaths(900), ",")}, "sure": {"yes"}}
 }
 
 // largestAccount fills a log entry, which has the roles of a team's change twice.

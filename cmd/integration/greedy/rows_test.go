@@ -160,8 +160,8 @@ var rows = map[string]row{
 	"POST /_console/change-trust": fills(func(p *player) request {
 		return request{form: trustForm(p.given(trustPath, `{"issuer":"`+usual+`","claims":{"repository_id":"7"}}`))}
 	}),
-	"POST /_console/create-service": fills(func(p *player) request { return request{form: rulesForm(p.named(unique()))} }),
-	"POST /_console/change-service": fills(func(p *player) request { return request{form: rulesForm(p.named(p.given(servicePath, `{}`)))} }),
+	"POST /_console/create-service": fills(func(p *player) request { return request{form: serviceForm(p.named(unique()))} }),
+	"POST /_console/change-service": fills(func(p *player) request { return request{form: serviceForm(p.named(p.given(servicePath, `{}`)))} }),
 	"POST /_console/admit-to-service": fills(func(p *player) request {
 		return request{form: url.Values{"service": {p.named(p.given(servicePath, `{}`))}, "account": {openService}, "paths": longPaths(1000)}}
 	}),
