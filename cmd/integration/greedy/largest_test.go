@@ -38,7 +38,7 @@ func mostSegments() string {
 }
 
 func serviceForm(name string) url.Values {
-	return url.Values{"service": {name}, "mode": {service.Enforce}, "public": {strings.Join(longPaths(900), ",")}, "sure": {"yes"}}
+	return url.Values{"service": {name}, "mode": {service.Enforce}, "public": longPaths(900), "sure": {"yes"}}
 }
 
 // largestAccount fills a log entry, which has the roles of a team's change twice.
