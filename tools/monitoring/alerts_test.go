@@ -112,11 +112,11 @@ func stories() []story {
 		{"a clock is an hour behind", "JetonClockDiffers", []string{`jeton_clock_offset_seconds` + node2 + ` -3600x30`}, 5 * m, []string{node2}},
 		{"a clock is a second ahead", "JetonClockDiffers", []string{`jeton_clock_offset_seconds` + node2 + ` 1x30`}, 5 * m, nil},
 
-		{"one alert for all nodes", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x30`, `jeton_service_tokens_expiring{instance="node1", job="jeton", within="7d"} 2x10 0 2x20`}, 20 * m, []string{`{job="jeton"}`}},
+		{"one alert for all nodes", "JetonTokensExpire", []string{`jeton_service_tokens_rotation_due{instance="node0", job="jeton"} 2x30`, `jeton_service_tokens_rotation_due{instance="node1", job="jeton"} 2x10 0 2x20`}, 20 * m, []string{`{job="jeton"}`}},
 		{"made for four hours", "JetonTokensExpire", []string{`jeton_service_tokens_rotation_due{instance="node0", job="jeton"} 0x30`, `jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 1x30`}, 20 * m, nil},
 		{"due for rotation", "JetonTokensExpire", []string{`jeton_service_tokens_rotation_due{instance="node0", job="jeton"} 1x30`}, 20 * m, []string{`{job="jeton"}`}},
-		{"weeks are left", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 0x30`, `jeton_service_tokens_expiring{instance="node0", job="jeton", within="30d"} 2x30`}, 20 * m, nil},
-		{"they were renewed", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x20 0x9`}, 25 * m, nil},
+		{"weeks are left", "JetonTokensExpire", []string{`jeton_service_tokens_rotation_due{instance="node0", job="jeton"} 0x30`, `jeton_service_tokens_expiring{instance="node0", job="jeton", within="30d"} 2x30`}, 20 * m, nil},
+		{"they were renewed", "JetonTokensExpire", []string{`jeton_service_tokens_rotation_due{instance="node0", job="jeton"} 2x20 0x9`}, 25 * m, nil},
 
 		{"a disk was copied", "JetonTokenHasTwoHolders", []string{`jeton_service_token_second_holder{instance="node0", job="jeton", token="shop/web/host1", renewed_from="192.0.2.1:1", refused_from="192.0.2.2:2"} 1x30`}, 2 * m, []string{`{job="jeton", refused_from="192.0.2.2:2", renewed_from="192.0.2.1:1", token="shop/web/host1"}`}},
 		{"the token was rotated", "JetonTokenHasTwoHolders", []string{`jeton_service_token_second_holder{instance="node0", job="jeton", token="shop/web/host1", renewed_from="192.0.2.1:1", refused_from="192.0.2.2:2"} 1x5`}, 20 * m, nil},
