@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/internal/rafterr"
+	"jeton/internal/system/longlock"
 )
 
 // Machine is what the log is applied to.
@@ -43,6 +44,9 @@ type FSM struct {
 
 	changing sync.Mutex // held while the machine changes, and guards applied
 	applied  position   // of the latest entry that Apply has had since Restore
+
+	// recording is held from the end of a snapshot's Persist until its Release. In between, Raft records it as its latest.
+	recording longlock.Mutex
 }
 
 // NewFSM returns an FSM that calls fatal once it can no longer follow the log.
@@ -94,7 +98,10 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, *err
 	}
 	batched, bytes, restores := f.batched.Load(), f.bytes.applied.Load(), f.restores.Load()
-	return snapshot{paced{f.machine.Snapshot(), f}, func() error {
+	own := new(ownSnapshot)
+	own.snapshot = snapshot{paced{f.machine.Snapshot(), f}, func() error {
+		f.recording.Lock()
+		own.held = &f.recording
 		// hashicorp/raft v1.7.3 takes the snapshot that ends last for the latest. It would then
 		// vote as if it lacked the entries of the one that it has received meanwhile.
 		if f.restores.Load() != restores {
@@ -103,13 +110,29 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 		f.saved.Store(batched)
 		f.bytes.saved.Store(bytes)
 		return nil
-	}}, nil
+	}}
+	return own, nil
+}
+
+// ownSnapshot is a snapshot that a running node takes. Once it is persisted, it delays Restore until its Release.
+type ownSnapshot struct {
+	snapshot
+	held sync.Locker
+}
+
+// Release implements raft.FSMSnapshot.
+func (s *ownSnapshot) Release() {
+	if s.held != nil {
+		s.held.Unlock()
+	}
 }
 
 // Restore implements raft.FSM. A snapshot that the machine refuses stops the node, like an
 // entry that cannot be applied. A read that fails only fails the installation, because the disk may recover.
 func (f *FSM) Restore(r io.ReadCloser) error {
 	defer r.Close()
+	f.recording.Lock()
+	defer f.recording.Unlock()
 	f.changing.Lock()
 	defer f.changing.Unlock()
 	f.applied = position{}

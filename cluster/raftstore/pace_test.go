@@ -43,6 +43,7 @@ func TestASnapshotIsPacedUntilTheNodeStops(t *testing.T) {
 			s, err := f.Snapshot()
 			if err == nil {
 				err = s.Persist(new(raft.DiscardSnapshotSink))
+				s.Release()
 			}
 			if took := time.Since(began); err != nil || took != want {
 				t.Errorf("%v after %v, want success after %v", err, took, want)

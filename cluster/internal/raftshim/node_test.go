@@ -250,6 +250,7 @@ type refusingDisk struct {
 	noEntries, noCandidate, noTerm atomic.Bool
 	damaged                        atomic.Uint64 // the index of an entry that cannot be read
 	openSinks                      atomic.Int32
+	closedAgain                    func() // if set, it runs when Raft closes a sink that Persist has closed
 }
 
 func (d *refusingDisk) StoreLogs(entries []*raft.Log) error {
@@ -283,7 +284,24 @@ func (d *refusingDisk) Set(key, value []byte) error {
 func (d *refusingDisk) Create(version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
 	d.openSinks.Add(1)
 	sink, err := d.SnapshotStore.Create(version, index, term, conf, confIndex, trans)
+	if d.closedAgain != nil {
+		sink = &twiceClosedSink{SnapshotSink: sink, again: d.closedAgain}
+	}
 	return countedSink{sink, &d.openSinks}, err
+}
+
+type twiceClosedSink struct {
+	raft.SnapshotSink
+	closed bool
+	again  func()
+}
+
+func (s *twiceClosedSink) Close() error {
+	if s.closed {
+		s.again()
+	}
+	s.closed = true
+	return s.SnapshotSink.Close()
 }
 
 type countedSink struct {
