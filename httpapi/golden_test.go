@@ -78,12 +78,16 @@ func readGolden(t *testing.T, file string) []golden {
 	return cases
 }
 
-// additions lets the files stay as they are when the newest feature level rises, or a setting is added.
+// additions lets the files stay as they are when the newest feature level rises, a setting is added,
+// or a suggested command is spelled differently.
 var additions = strings.NewReplacer(
 	`"unused":0,"imported":0}`, `"unused":0,"imported":0,"expiring_within_30_days":1,"leftovers":{"first":[{"service_account":"apps/leftover","tokens":1}],"total":1}}`,
 	`"level":9`, fmt.Sprint(`"level":`, fsm.Level),
 	`"repair":"true",`, `"repair":"true","replace_slow_leader":"true",`,
 	`"autopilot.repair":"true",`, `"autopilot.repair":"true","autopilot.replace_slow_leader":"true",`,
+	`"operands":["apps/worker","`, `"operands":["apps/worker/`,
+	`"operands":["elastic/fleet-server","`, `"operands":["elastic/fleet-server/`,
+	`"operands":["elastic/kibana","`, `"operands":["elastic/kibana/`,
 )
 
 func (c golden) check(t *testing.T, a answered) {
