@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -42,34 +43,43 @@ func (c *Cluster) ownOverview(r *leaderTerm) *peer.Overview {
 	return nil
 }
 
-// expect sets the failure tolerance that o expects; tolerance is that of the present
-// voters when all are healthy. Between the removal of a voter and the join of its
-// replacement, only the previous overview knows that one is missing.
-func (c *Cluster) expect(o *peer.Overview, tolerance int) {
-	o.Expected = tolerance
+// expect sets the voters that o expects, and their failure tolerance; voters are the present
+// ones. Between the removal of a voter and the join of its replacement, only the previous
+// overview knows that one is missing.
+func (c *Cluster) expect(o *peer.Overview, voters []string) {
+	o.Voters, o.Expected = voters, tolerance(voters)
 	before := c.overview.Load()
-	if before == nil || before.Expected <= tolerance {
+	if before == nil {
 		return
 	}
+	expected := c.withoutReplicas(before.Voters)
 	short := before.Short + (c.cfg.Clock().Boot - before.at).Milliseconds()
-	if short < c.timing.Replacement.Milliseconds() {
-		o.Expected, o.Short = before.Expected, short
+	if tolerance(expected) > o.Expected && short < c.timing.Replacement.Milliseconds() {
+		o.Voters, o.Expected, o.Short = expected, tolerance(expected), short
 	}
+}
+
+// tolerance is how many of the voters may fail.
+func tolerance(voters []string) int { return (len(voters) - 1) / 2 }
+
+// withoutReplicas leaves out the members that have been demoted: nobody is to replace them.
+func (c *Cluster) withoutReplicas(ids []string) []string {
+	return slices.DeleteFunc(slices.Clone(ids), c.cfg.Registry.Replica)
 }
 
 // expectVoters makes a new leader expect the failure tolerance of the voters that it finds. The
 // previous leader may not have reported the latest of them, and this one may remove a voter before
 // its own first survey.
 func (c *Cluster) expectVoters(servers []raft.Server) {
-	voters := 0
+	var voters []string
 	for _, s := range servers {
 		if s.Suffrage == raft.Voter && c.meantToVote(string(s.ID)) {
-			voters++
+			voters = append(voters, string(s.ID))
 		}
 	}
 	held := *cmp.Or(c.overview.Load(), &heldOverview{at: c.cfg.Clock().Boot})
-	if tolerance := (voters - 1) / 2; held.Expected < tolerance {
-		held.Expected, held.Short = tolerance, 0
+	if tolerance(c.withoutReplicas(held.Voters)) < tolerance(voters) {
+		held.Voters, held.Expected, held.Short = voters, tolerance(voters), 0
 		c.overview.Store(&held)
 	}
 }

@@ -231,11 +231,11 @@ func (s *survey) caughtUp(id string) bool {
 // overview is what autopilot has found, to be sent to all members.
 func (s *survey) overview(state *autopilot.State) peer.Overview {
 	o := peer.Overview{Term: s.leaderTerm.term, FailureTolerance: state.FailureTolerance, Members: map[string]peer.MemberHealth{}}
-	voters := 0
+	var voters []string
 	for raftID, server := range state.Servers {
 		id := string(raftID)
 		if server.HasVotingRights() && s.c.meantToVote(id) {
-			voters++
+			voters = append(voters, id)
 		}
 		health := peer.MemberHealth{Healthy: server.Health.Healthy, Silence: -1, Uncallable: s.isUncallable(id)}
 		if health.Damage, health.Problem = s.c.admission.damageOf(id); !health.Damaged() && !health.Healthy {
@@ -251,6 +251,6 @@ func (s *survey) overview(state *autopilot.State) peer.Overview {
 		o.Members[id] = health
 	}
 	o.Slow = s.findSlow(o.Members)
-	s.c.expect(&o, (voters-1)/2)
+	s.c.expect(&o, voters)
 	return o
 }

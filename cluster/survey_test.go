@@ -170,7 +170,7 @@ func TestANewLeaderExpectsItsVotersBeforeItsFirstSurvey(t *testing.T) {
 		l := newLone()
 		l.expectVoters([]raft.Server{{ID: "a"}, {ID: "b"}, {ID: "c"}})
 		var afterRemoval peer.Overview
-		if l.expect(&afterRemoval, 0); afterRemoval.Expected != 1 {
+		if l.expect(&afterRemoval, []string{"a", "b"}); afterRemoval.Expected != 1 {
 			t.Errorf("it expects a failure tolerance of %d, want 1", afterRemoval.Expected)
 		}
 	})

@@ -288,3 +288,22 @@ func TestAClusterThatWasMadeSmallerIsGreenAgainAfterAWhile(t *testing.T) {
 		story.Healthy(t, c, "green", 0)
 	})
 }
+
+func TestADemotionLeavesNoVoterToReplace(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 5)
+		story.Healthy(t, c, "green", 2)
+		story.Vote(t, c.Nodes[0], c.Nodes[3].Name, "_demote")
+		story.Vote(t, c.Nodes[0], c.Nodes[4].Name, "_demote")
+		story.Healthy(t, c, "green", 1)
+
+		// The read replicas do not hide a voter that is missing.
+		gone := c.Nodes[2]
+		story.WantStatus(t, http.StatusOK, c.Nodes[0].Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
+		gone.Stop()
+		testkit.Eventually(t, "the missing voter to be reported", func() bool {
+			return strings.Contains(c.Nodes[0].Do(http.MethodGet, story.ClusterHealth, "").Body, "a voter was removed and has not been replaced")
+		})
+	})
+}

@@ -58,6 +58,8 @@ type Overview struct {
 	// Expected is how many voters may fail when all are healthy. After a removal it stays
 	// the same until another member votes, or for cluster.Timing.Replacement.
 	Expected int `json:"expected_tolerance,omitempty"`
+	// Voters are the ids of the members that Expected counts, including removed ones.
+	Voters []string `json:"expected_voters,omitempty"`
 	// Short is for how long there have been too few voters for that, in milliseconds.
 	Short   int64                   `json:"short,omitempty"`
 	Members map[string]MemberHealth `json:"members"` // by id
