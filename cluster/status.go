@@ -52,19 +52,24 @@ func (c *Cluster) expect(o *peer.Overview, voters []string) {
 	if before == nil {
 		return
 	}
-	expected := c.withoutReplicas(before.Voters)
+	remaining, expected := c.afterDemotions(before.Overview)
 	short := before.Short + (c.cfg.Clock().Boot - before.at).Milliseconds()
-	if tolerance(expected) > o.Expected && short < c.timing.Replacement.Milliseconds() {
-		o.Voters, o.Expected, o.Short = expected, tolerance(expected), short
+	if expected > o.Expected && short < c.timing.Replacement.Milliseconds() {
+		o.Voters, o.Expected, o.Short = remaining, expected, short
 	}
 }
 
 // tolerance is how many of the voters may fail.
 func tolerance(voters []string) int { return (len(voters) - 1) / 2 }
 
-// withoutReplicas leaves out the members that have been demoted: nobody is to replace them.
-func (c *Cluster) withoutReplicas(ids []string) []string {
-	return slices.DeleteFunc(slices.Clone(ids), c.cfg.Registry.Replica)
+// afterDemotions returns the voters and the failure tolerance that o expects, without the
+// members that have been demoted since: nobody is to replace them.
+func (c *Cluster) afterDemotions(o peer.Overview) (voters []string, expected int) {
+	voters = slices.DeleteFunc(slices.Clone(o.Voters), c.cfg.Registry.Replica)
+	if len(voters) < len(o.Voters) {
+		return voters, tolerance(voters)
+	}
+	return voters, o.Expected
 }
 
 // expectVoters makes a new leader expect the failure tolerance of the voters that it finds. The
@@ -78,7 +83,7 @@ func (c *Cluster) expectVoters(servers []raft.Server) {
 		}
 	}
 	held := *cmp.Or(c.overview.Load(), &heldOverview{at: c.cfg.Clock().Boot})
-	if tolerance(c.withoutReplicas(held.Voters)) < tolerance(voters) {
+	if _, expected := c.afterDemotions(held.Overview); expected <= tolerance(voters) {
 		held.Voters, held.Expected, held.Short = voters, tolerance(voters), 0
 		c.overview.Store(&held)
 	}

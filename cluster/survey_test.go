@@ -175,3 +175,19 @@ func TestANewLeaderExpectsItsVotersBeforeItsFirstSurvey(t *testing.T) {
 		}
 	})
 }
+
+// A leader of 0.9.0 sends the tolerance that it expects, but not the voters.
+func TestANewLeaderKeepsExpectingTheVoterThatThePreviousOneMissed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLone()
+		l.takeOverview(peer.Overview{Expected: 1})
+		l.expectVoters([]raft.Server{{ID: "a"}, {ID: "b"}})
+		for survey := range 2 {
+			var o peer.Overview
+			if l.expect(&o, []string{"a", "b"}); o.Expected != 1 {
+				t.Fatalf("survey %d expects a failure tolerance of %d, want 1", survey, o.Expected)
+			}
+			l.takeOverview(o)
+		}
+	})
+}
