@@ -80,6 +80,7 @@ type progress struct {
 	changed atomic.Bool // the cluster has or may have changed, so a failure is a partial outcome
 	sent    atomic.Bool // a request with the context of MayChange was sent
 	partial atomic.Bool // a warning has said that the answer or the change is incomplete
+	limited atomic.Bool // the answer is all that was asked for, but says that there is more
 	no      atomic.Bool
 }
 
@@ -89,7 +90,8 @@ func (p *Program) OfferDetailedExitCodes(root *cobra.Command) {
 		"exit with 3 if something does not exist, 4 if you are refused, 5 for a conflict, 6 if the cluster is unavailable, 7 if the outcome is unknown or partial, 8 if the answer is no")
 }
 
-// MarkPartial makes Uncertain the outcome of a command that has warned, and that may still succeed.
+// MarkPartial makes a command fail, as Uncertain, that has warned about an incomplete answer or change. The command
+// still prints what it has.
 func (p *Program) MarkPartial() {
 	if p.progress != nil {
 		p.progress.partial.Store(true)
@@ -102,7 +104,18 @@ func (p *Program) Partialf(format string, a ...any) {
 	p.MarkPartial()
 }
 
-// MarkNo makes No the outcome of a command that exits with 0 unless exit codes are detailed.
+// IsPartial reports whether the command, or a node's response to a read, has warned about an incomplete answer.
+func (p *Program) IsPartial() bool { return p.progress != nil && p.progress.partial.Load() }
+
+// MarkLimited makes Uncertain the outcome of a command that exits with 0 unless exit codes are detailed. It is for
+// an answer that ends at a limit or at the user's privileges, and for a record that is shown without some of its context.
+func (p *Program) MarkLimited() {
+	if p.progress != nil {
+		p.progress.limited.Store(true)
+	}
+}
+
+// MarkNo makes a command fail, as No, whose output says why.
 func (p *Program) MarkNo() {
 	if p.progress != nil {
 		p.progress.no.Store(true)
@@ -112,13 +125,13 @@ func (p *Program) MarkNo() {
 // exitCode returns the exit code of a command that has ended with err, which may be nil.
 func (p *Program) exitCode(err error) int {
 	switch {
-	case !p.detailed && err != nil:
+	case !p.detailed && (err != nil || p.IsPartial() || p.progress.no.Load()):
 		return exitFailed
 	case !p.detailed:
 		return exitOK
 	case err == nil && p.progress.no.Load(): // what the answer lacks could not make it a yes
 		return int(No)
-	case p.progress.partial.Load(), p.pending.list() != nil, err != nil && p.progress.changed.Load():
+	case p.IsPartial(), p.progress.limited.Load(), p.pending.list() != nil, err != nil && p.progress.changed.Load():
 		return int(Uncertain)
 	case err == nil:
 		return exitOK

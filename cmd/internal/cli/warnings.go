@@ -26,6 +26,7 @@ func (w *nodeWarnings) print(label, warning string) {
 // WarnIncomplete prints a node's reasons why a list may lack something.
 func (p *Program) WarnIncomplete(reasons []string) {
 	for _, reason := range reasons {
-		p.Partialf("warning: the list may be incomplete: %s", Visible(reason))
+		p.Notef("warning: the list may be incomplete: %s", Visible(reason))
+		p.MarkLimited()
 	}
 }

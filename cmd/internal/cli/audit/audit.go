@@ -74,7 +74,7 @@ each node that may lack events, and says before which time.
 			return c.Explained(err)
 		}
 		if result.More && !flags.Changed("limit") {
-			p.MarkPartial()
+			p.MarkLimited()
 		}
 		if err := printAudit(p, output, result); err != nil || len(result.Events) > 0 {
 			return err

@@ -132,7 +132,7 @@ func accountShowCommand(g *group) *cobra.Command {
 			g.p.Partialf("warning: the services of this account are not shown: %v", err)
 		}
 		if calls != nil && (!calls.Complete || calls.Truncated != nil) { // the output says so
-			g.p.MarkPartial()
+			g.p.MarkLimited()
 		}
 		a := accountWithTrusts{infoOf(s), trusts, calls, fieldDetails(g.kind, s.JSON, "enabled", "roles", "description")}
 		return g.p.Print(output, a, func(w io.Writer) error { return cmp.Or(a.write(w), calls.write(w)) })

@@ -173,7 +173,7 @@ func serviceShowCommand(g *group) *cobra.Command {
 		g.warn(servicelint.Warnings(s.value))
 		facts := g.serviceFacts(ctx, c, s, true)
 		if facts.Guards.MissingNodes != nil { // a finding says so
-			g.p.MarkPartial()
+			g.p.MarkLimited()
 		}
 		facts.KeepGuardsOf(name)
 		report := c.Assess(facts)

@@ -85,7 +85,7 @@ the cluster keeps working. The status is one of:
 
     green    every voter is healthy, and no node is joining or being removed
     yellow   there is a leader, but something is missing
-    red      there is no leader: no changes are possible
+    red      there is no leader: no changes are possible, and the command exits with 1
 
 With --wait-for-status or --wait-for-nodes, the command waits until the cluster has
 that status or a better one, and that many nodes answer. It exits with 1 if this takes
