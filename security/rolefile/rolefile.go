@@ -62,9 +62,8 @@ type Store struct{ *latest }
 type latest = localfile.Latest[Roles]
 
 // OpenOn reads the file and reloads it within 5 s of a change. The file and its directory
-// need not exist. If the file exists but cannot be read, it logs that and keeps the
-// previous roles, at first none: an unreadable file must not prevent a node from
-// starting.
+// need not exist. An unreadable file does not prevent a node from starting, and has no
+// roles, as localfile.FollowGrants describes.
 func OpenOn(on machine.Machine, path string, log *slog.Logger) *Store {
 	parse := func(data []byte) (*Roles, localfile.InvalidLines) {
 		var invalid localfile.InvalidLines

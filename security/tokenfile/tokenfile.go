@@ -66,9 +66,8 @@ type Store struct{ *latest }
 type latest = localfile.Latest[Tokens]
 
 // OpenOn reads the file and reloads it within 5 s of a change. The file and its directory
-// need not exist. If the file exists but cannot be read, it logs that and keeps the
-// previous tokens, at first none: an unreadable file must not prevent a node from
-// starting.
+// need not exist. An unreadable file does not prevent a node from starting, and has no
+// tokens, as localfile.FollowGrants describes.
 func OpenOn(on machine.Machine, path string, log *slog.Logger) *Store {
 	parse := func(data []byte) (*Tokens, localfile.InvalidLines) {
 		var invalid localfile.InvalidLines

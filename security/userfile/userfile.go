@@ -89,16 +89,15 @@ type Store struct {
 }
 
 // open reads the files in the config directory and reloads them within 5 s of a change.
-// The files and the directory need not exist. If a file exists but cannot be read, it
-// logs that and keeps its previous content, at first none: an unreadable file must not
-// prevent a node from starting.
+// The files and the directory need not exist. An unreadable file does not prevent a node
+// from starting, and has no entries, as localfile.FollowGrants describes.
 func open(on machine.Machine, dir string, log *slog.Logger) *Store {
 	s := &Store{machine: on, log: log, dir: dir, commentLike: map[string]bool{}}
 	s.current.Store(&Users{})
 	s.invalid = map[string]*atomic.Pointer[localfile.InvalidLines]{UsersFile: {}, RolesFile: {}}
 	s.follow(filepath.Join(dir, RolesFile), func(data []byte) (wrong []LineError) {
 		s.roles = data
-		s.checkNames()
+		s.checkNames(data)
 		_, wrong = parseRoles(data, s.isUser)
 		return wrong
 	})
@@ -106,7 +105,7 @@ func open(on machine.Machine, dir string, log *slog.Logger) *Store {
 		s.hashes, wrong = parseUsers(data)
 		s.setInvalid(UsersFile, wrong)
 		s.remember(maps.Keys(s.hashes))
-		s.checkNames()
+		s.checkNames(data)
 		return wrong
 	})
 	return s
@@ -114,7 +113,7 @@ func open(on machine.Machine, dir string, log *slog.Logger) *Store {
 
 // follow calls load with each new content of a file, and then publishes the users.
 func (s *Store) follow(path string, load func(data []byte) []LineError) {
-	s.followers = append(s.followers, localfile.Follow(s.machine, path, s.log, func(data []byte) {
+	s.followers = append(s.followers, localfile.FollowGrants(s.machine, path, s.log, func(data []byte) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.publish(path, load(data))
@@ -136,7 +135,10 @@ func (s *Store) remember(names iter.Seq[string]) {
 
 // checkNames warns about names in the roles file that grant nothing. It reads both files
 // again, because an edit changes both and the store may have loaded only one so far.
-func (s *Store) checkNames() {
+func (s *Store) checkNames(loaded []byte) {
+	if loaded == nil {
+		return // the file may be withdrawn because reading it hangs
+	}
 	f, err := readFiles(s.dir)
 	if err != nil {
 		return // the file's follower reports it

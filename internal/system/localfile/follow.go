@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -19,12 +20,16 @@ type pace struct {
 	poll   time.Duration // the longest time between reads
 	settle time.Duration // a change counts if a second read after this time agrees
 	notify bool          // use the operating system's change notifications
+	grace  time.Duration // how long the content of an unreadable file stays in effect; 0 is forever
 }
+
+// grantsGrace outlasts a deployment that writes a file first, and sets its owner afterwards.
+const grantsGrace = 10 * time.Second
 
 // usualPace applies a change within a quarter of a second if the operating system reports
 // it, else within 2.3 s.
-func usualPace() pace {
-	return pace{poll: 2 * time.Second, settle: 100 * time.Millisecond, notify: true}
+func usualPace(on machine.Machine) pace {
+	return pace{poll: 2 * time.Second, settle: 100 * time.Millisecond, notify: !on.PollFiles}
 }
 
 // Follower reports every change of a file's content until it is closed.
@@ -32,12 +37,15 @@ type Follower struct {
 	path    string
 	log     *slog.Logger
 	changed func(data []byte)
+	read    func(path string) ([]byte, error)
+	grace   time.Duration
 
 	content []byte // as last reported; nil if there is no file
 	pending []byte // new content that was read once; otherwise equal to content
 	failure string // the last logged read error
 
 	unreadable atomic.Bool
+	graceEnds  time.Time // zero if the last read succeeded
 
 	// Receiving from catchUp requests a read. The received channel is closed once no second read is due.
 	catchUp chan chan struct{}
@@ -59,22 +67,30 @@ type Follower struct {
 // If the file exists but cannot be read, Follow logs each kind of failure once, and the
 // previous content stays; at the start that is nil.
 func Follow(on machine.Machine, path string, log *slog.Logger, changed func(data []byte)) *Follower {
-	pace := usualPace()
-	pace.notify = !on.PollFiles
-	return follow(path, log, changed, pace)
+	return follow(path, log, changed, ReadOrAbsent, usualPace(on))
 }
 
-func follow(path string, log *slog.Logger, changed func(data []byte), pace pace) *Follower {
+// FollowGrants is Follow for a file that grants access. Once the file has been unreadable for ten
+// seconds, it counts as absent until it can be read again, because its new content may revoke something.
+func FollowGrants(on machine.Machine, path string, log *slog.Logger, changed func(data []byte)) *Follower {
+	pace := usualPace(on)
+	pace.grace = grantsGrace
+	return follow(path, log, changed, ReadOrAbsent, pace)
+}
+
+func follow(path string, log *slog.Logger, changed func(data []byte), read func(path string) ([]byte, error), pace pace) *Follower {
 	f := &Follower{
 		path:    path,
 		log:     log.With("path", path),
 		changed: changed,
+		read:    read,
+		grace:   pace.grace,
 		catchUp: make(chan chan struct{}),
 		stop:    make(chan struct{}),
 		done:    make(chan struct{}),
 	}
 	w := newWatch(filepath.Dir(path), pace.notify) // before the first read: no gap
-	data, err := ReadOrAbsent(path)
+	data, err := read(path)
 	f.note(err)
 	f.content, f.pending = data, data
 	changed(data)
@@ -138,6 +154,10 @@ func (f *Follower) run(w *watch, pace pace) {
 			if settled == nil && !f.look() {
 				continue
 			}
+		case <-f.lastChance():
+			if !f.look() {
+				continue
+			}
 		case <-w.events:
 		case <-w.errors: // events may have been lost
 		}
@@ -150,10 +170,13 @@ func (f *Follower) run(w *watch, pace pace) {
 // look reads the file and reports new content that it reads for the second time. It returns
 // true if a second read is due.
 func (f *Follower) look() (again bool) {
-	data, err := ReadOrAbsent(f.path)
+	data, err := f.readInTime()
 	f.note(err)
 	switch {
 	case err != nil:
+		if f.grace > 0 && !time.Now().Before(f.graceEnds) {
+			f.withdraw()
+		}
 		return false
 	case same(data, f.content):
 		f.pending = f.content
@@ -168,19 +191,58 @@ func (f *Follower) look() (again bool) {
 	}
 }
 
-// note logs a read error, unless the last read had the same one.
-func (f *Follower) note(err error) {
-	f.unreadable.Store(err != nil)
-	var failure string
-	if err != nil {
-		failure = err.Error()
+// lastChance fires when the grace period of an unreadable file ends. It is nil if no content is at stake.
+func (f *Follower) lastChance() <-chan time.Time {
+	if f.grace == 0 || f.graceEnds.IsZero() || f.content == nil {
+		return nil
 	}
+	return time.After(time.Until(f.graceEnds))
+}
+
+// readInTime reads the file. It withdraws the content while the read hangs, as on a lost network file system.
+func (f *Follower) readInTime() (data []byte, err error) {
+	if f.grace == 0 {
+		return f.read(f.path)
+	}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		data, err = f.read(f.path)
+	}()
+	select {
+	case <-done:
+	case <-time.After(f.grace):
+		f.note(os.ErrDeadlineExceeded)
+		f.withdraw()
+		<-done
+	}
+	return data, err
+}
+
+// withdraw reports an unreadable file as absent.
+func (f *Follower) withdraw() {
+	if f.content != nil {
+		f.log.Error("file is still unreadable, so its entries do not work until it can be read again")
+		f.content, f.pending = nil, nil
+		f.changed(nil)
+	}
+}
+
+// note records the outcome of a read. It logs an error, unless the last read had the same one.
+func (f *Follower) note(err error) {
+	var failure string
+	if err == nil {
+		f.graceEnds = time.Time{}
+	} else if failure = err.Error(); !f.Unreadable() {
+		f.graceEnds = time.Now().Add(f.grace)
+	}
+	f.unreadable.Store(err != nil)
 	if failure == f.failure {
 		return
 	}
 	f.failure = failure
 	if err != nil {
-		f.log.Error("file cannot be read; its previous content stays in effect until a restart, after which it counts as empty", "error", err)
+		f.log.Error("file cannot be read; check its owner and mode", "error", err)
 	} else {
 		f.log.Info("file can be read again")
 	}

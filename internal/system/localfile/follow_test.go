@@ -6,10 +6,12 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"jeton/internal/system/machine"
 	"jeton/internal/testing/testkit"
 )
 
@@ -29,6 +31,11 @@ type story struct {
 
 func followed(t *testing.T, path string, pace pace) *story {
 	t.Helper()
+	return followedWith(t, path, ReadOrAbsent, pace)
+}
+
+func followedWith(t *testing.T, path string, read func(string) ([]byte, error), pace pace) *story {
+	t.Helper()
 	s := &story{T: t, contents: make(chan string, 100), log: &testkit.Log{}}
 	f := follow(path, slog.New(slog.NewTextHandler(s.log, nil)), func(data []byte) {
 		if data == nil {
@@ -36,7 +43,7 @@ func followed(t *testing.T, path string, pace pace) *story {
 		} else {
 			s.contents <- string(data)
 		}
-	}, pace)
+	}, read, pace)
 	s.Follower = f
 	t.Cleanup(f.Close)
 	return s
@@ -86,7 +93,7 @@ func appendTo(t *testing.T, path, content string) {
 func TestTheFirstContentIsThereWhenFollowReturns(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	put(t, path, "first")
-	f := followed(t, path, usualPace())
+	f := followed(t, path, usualPace(machine.Machine{}))
 	if len(f.contents) != 1 {
 		t.Fatal("nothing was reported yet")
 	}
@@ -95,7 +102,7 @@ func TestTheFirstContentIsThereWhenFollowReturns(t *testing.T) {
 
 func TestChangesAreReportedWithAndWithoutNotifications(t *testing.T) {
 	onlyNews := pace{poll: time.Hour, settle: time.Millisecond, notify: true}
-	for name, pace := range map[string]pace{"news alone": onlyNews, "polling alone": quick(), "both": usualPace()} {
+	for name, pace := range map[string]pace{"news alone": onlyNews, "polling alone": quick(), "both": usualPace(machine.Machine{})} {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "file")
 			f := followed(t, path, pace)
@@ -150,7 +157,7 @@ func TestALinkIntoAReplacedDirectoryIsFollowed(t *testing.T) {
 	if err := os.Symlink("..data/file", path); err != nil {
 		t.Skipf("no symbolic links: %v", err)
 	}
-	f := followed(t, path, usualPace())
+	f := followed(t, path, usualPace(machine.Machine{}))
 	f.expect("one")
 	publish("..2", "two")
 	f.expect("two")
@@ -160,7 +167,7 @@ func TestTheDirectoryMayComeAndGo(t *testing.T) {
 	t.Parallel() // waits for polls
 	dir := filepath.Join(t.TempDir(), "config")
 	path := filepath.Join(dir, "file")
-	f := followed(t, path, usualPace())
+	f := followed(t, path, usualPace(machine.Machine{}))
 	f.expect(absent)
 	for _, content := range []string{"one", "two"} {
 		if err := os.Mkdir(dir, 0o700); err != nil {
@@ -206,6 +213,43 @@ func TestAnUnreadableFileKeepsItsPreviousContentAndIsLoggedOnce(t *testing.T) {
 	}
 }
 
+func TestOnlyALongFaultWithdrawsTheContentOfAFileThatGrantsAccess(t *testing.T) {
+	for name, hangs := range map[string]bool{"reads fail": false, "a read hangs": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var faultEnds atomic.Int64
+				read := func(string) ([]byte, error) {
+					left := time.Until(time.Unix(0, faultEnds.Load()))
+					if left > 0 && !hangs {
+						return nil, os.ErrPermission
+					}
+					time.Sleep(left)
+					return []byte("granted"), nil
+				}
+				s := followedWith(t, "file", read, pace{poll: 3 * time.Second, settle: time.Millisecond, grace: grantsGrace})
+				s.expect("granted")
+				// The first read of a fault is at the next poll, up to three seconds after its start.
+				for range 3 {
+					faultEnds.Store(time.Now().Add(grantsGrace - time.Millisecond).UnixNano())
+					time.Sleep(14 * time.Second)
+				}
+				if len(s.contents) > 0 {
+					t.Fatalf("short faults have changed the content to %q", <-s.contents)
+				}
+
+				faultEnds.Store(time.Now().Add(time.Minute).UnixNano())
+				time.Sleep(grantsGrace + 3*time.Second)
+				if synctest.Wait(); len(s.contents) != 1 || !s.Unreadable() {
+					t.Errorf("%d reports during a long fault; unreadable: %t", len(s.contents), s.Unreadable())
+				}
+				time.Sleep(time.Minute)
+				s.expect(absent)
+				s.expect("granted")
+			})
+		})
+	}
+}
+
 func TestAFileThatCannotBeReadAtTheStartIsReportedOnceItCan(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	if err := os.Mkdir(path, 0o700); err != nil { // no file, so unreadable for root too
@@ -229,6 +273,7 @@ func TestHalfAWriteIsNotReported(t *testing.T) {
 	var got []string
 	f := &Follower{
 		path: path, log: slog.New(slog.DiscardHandler), content: []byte("a=1\n"), pending: []byte("a=1\n"),
+		read:    ReadOrAbsent,
 		changed: func(data []byte) { got = append(got, string(data)) },
 	}
 	for _, seen := range []string{"", "a=1\nb", "a=1\nb=2\n", "a=1\nb=2\n"} {

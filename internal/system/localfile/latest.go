@@ -15,12 +15,12 @@ type Latest[T any] struct {
 	follower *Follower
 }
 
-// FollowParsed is Follow for a file that stands for one value, which is at first the zero value. A
+// FollowParsed is FollowGrants for a file that stands for one value, which is at first the zero value. A
 // parsed value replaces it unless they are equal, and loaded is called after that.
 func FollowParsed[T any](on machine.Machine, path string, log *slog.Logger, parse func(data []byte) (*T, InvalidLines), equal func(a, b *T) bool, loaded func(*T)) *Latest[T] {
 	l := &Latest[T]{}
 	l.current.Store(new(T))
-	l.follower = Follow(on, path, log, func(data []byte) {
+	l.follower = FollowGrants(on, path, log, func(data []byte) {
 		value, invalid := parse(data)
 		l.invalid.Store(&invalid)
 		if !equal(value, l.Current()) {
