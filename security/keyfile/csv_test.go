@@ -97,6 +97,6 @@ func TestACommentOrAFenceIsNamed(t *testing.T) {
 }
 
 func parse(text string) ([]Row, []RowError) {
-	f := Read(text, nil)
+	f := Read(text, []string{"note", "#", "id"})
 	return f.Rows, f.Errors
 }

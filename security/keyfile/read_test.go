@@ -14,37 +14,31 @@ func withColumn(name, cell string) string {
 	return "account,name,value," + name + "\nshop/api,old," + key + "," + cell
 }
 
-func TestAColumnThatLimitsAKeyIsRefusedUntilItIsNamed(t *testing.T) {
+func TestEveryUnknownColumnIsRefusedUntilItIsNamed(t *testing.T) {
 	for _, c := range [][2]string{
-		{"status", "revoked"}, {"Status", "pending"}, {"key_state", "2"}, {"isActive", "FALSE"}, {"active", "false"},
-		{"deleted_at", "2025-01-01"}, {"is_inactive", "true"}, {"read_only", "1"}, {"Read Only", "yes"}, {"can_write", "no"},
-		{"scopes", ""}, {"role", "viewer"}, {"permissions", "orders"}, {"allowed_ips", "10.0.0.0/8"}, {"IP", "10.0.0.1"},
-		{"ends_at", "2030-01-01"}, {"notAfter", "2030-01-01"}, {"ttl", "3600"}, {"rate_limit", "10"},
-		{"uses_remaining", "0"}, {"type", "restricted"}, {"replaced_by", "k2"}, {"superseded_at", "2025-01-01"}, {"has_access", "false"}, {"permissions", "none"},
-		{"note", "was revoked in May"}, {"type", "read-only"}, {"note", "DO NOT USE"}, {"", "disabled"}, {"note", "r\xe9voqu\xe9e"},
+		{"estado", "revocada"}, {"Status", "active"}, {"Read Only", "no"}, {"scopes", ""}, {"note", "mobile"}, {"", "mobile"},
 	} {
 		file := withColumn(c[0], c[1])
 		if got := fmt.Sprint(Read(file, nil).Errors); !strings.Contains(got, "column 4 ("+strings.ToLower(c[0])) || !strings.Contains(got, "--ignore-column") {
 			t.Errorf("%q: %s", c, got)
 		}
 		for _, ignorable := range [][]string{{"4"}, {c[0], "9"}} {
-			if f := Read(file, ignorable); ignorable[0] != "" && (f.Errors != nil || f.Ignored != nil || len(f.Rows) != 1) {
+			if f := Read(file, ignorable); ignorable[0] != "" && (f.Errors != nil || len(f.Rows) != 1) {
 				t.Errorf("%q with %q: %+v", c, ignorable, f)
 			}
 		}
 	}
 }
 
-func TestAHarmlessColumnIsNamedAndRefusesNothing(t *testing.T) {
-	for _, c := range [][2]string{
-		{"status", "Active"}, {"is_active", "t"}, {"deleted_at", "NULL"}, {"read_only", "false"}, {"description", "shipping"},
-		{"last_used_ip", "10.0.0.1"}, {"created_at", "2020-01-01"}, {"note", "replaces the revoked key"}, {"", "mobile"},
-		{"allowed_ips", ""}, {"activated_at", "2020-01-01"}, {"access_count", "3"},
-		{"propri\xe9taire", "Ren\xe9e"},
-	} {
-		if f := Read(withColumn(c[0]+",", c[1]+","), nil); f.Errors != nil || len(f.Rows) != 1 || len(f.Ignored) != 1 || f.Ignored[0].Number != 4 {
-			t.Errorf("%q: %+v", c, f)
-		}
+func TestAColumnInWindows1252IsNamedAsItIsShown(t *testing.T) {
+	if f := Read(withColumn("propri\xe9taire", "Ren\xe9e"), []string{"Propriétaire"}); f.Errors != nil || len(f.Rows) != 1 {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestTheEmptyColumnsThatASpreadsheetAddsNeedNoName(t *testing.T) {
+	if f := Read(withColumn(",", " ,"), nil); f.Errors != nil || len(f.Rows) != 1 {
+		t.Errorf("%+v", f)
 	}
 }
 

@@ -109,16 +109,16 @@ func TestALeakedValueIsEnoughToFindAndRevokeIt(t *testing.T) {
 	})
 }
 
-func TestAnImportNamesWhatItIgnores(t *testing.T) {
+func TestAnImportIgnoresOnlyTheColumnsThatItIsToldTo(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		o := commandtest.OperatorAt(t, nodetest.Start(t, 1).Nodes[0])
 		o.Must("account", "create", "shop/api")
 		const row = "shop/api;a;sk_old_4f9a1c0b7d2e83a65b10;"
-		file := testkit.TempFile(t, "account;name;value;roles;owner;status\r\n"+row+"shop-read;Ren\xe9e;revoked\r\n")
-		o.Jeton("token", "import", file).Expect(t, exit.Failed, "", "row 2: column 6 (status) seems to say that a key is dead")
-		got := o.Jeton("token", "import", file, "--ignore-column", "status")
-		got.Expect(t, exit.OK, "1 imported, 0 unchanged, 0 skipped\n", "warning: column 5 (owner) is ignored")
+		file := testkit.TempFile(t, "account;name;value;roles;owner;estado\r\n"+row+"shop-read;Ren\xe9e;revocada\r\n")
+		o.Jeton("token", "import", file).Expect(t, exit.Failed, "", "row 1: column 5 (owner) is unknown")
+		o.Jeton("token", "import", file, "--ignore-column", "owner").Expect(t, exit.Failed, "", "add --ignore-column estado")
+		got := o.Jeton("token", "import", file, "--ignore-column", "owner,estado")
 		got.Expect(t, exit.OK, "1 imported, 0 unchanged, 0 skipped\n", "shop/api does not have the role shop-read")
 
 		o.Jeton("token", "import", testkit.TempFile(t, "account;name;value\n"+row)).Expect(t, exit.OK, "0 imported, 1 unchanged, 0 skipped\n", "warning: row 2: the key keeps the fewer roles")
