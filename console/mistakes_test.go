@@ -113,7 +113,7 @@ var mistakes = map[string][]string{
 	},
 	"change-role-mapping": {`role_mapping=staff&roles=a&rules={"none":1}`, "role_mapping=staff&groups=g&roles=a&roles=rö"},
 	"create-service":      {"service=shop/orders", "service=shop/a b", "service=shop/new&url=https://orders.example"},
-	"change-service":      {"service=shop/orders&outage=2d", "service=shop/orders&public=/healthz&public=healthz", "service=shop/orders&url=&tls=auto"},
+	"change-service":      {"service=shop/orders&outage=2d", "service=shop/orders&outage=6M", "service=shop/orders&public=/healthz&public=healthz", "service=shop/orders&url=&tls=auto"},
 	"explain-service":     {"service=shop/orders&account=web", "service=shop/orders&account=shop/web&people=staff"},
 	"admit-to-service":    {"service=shop/orders&account=billing/report&expires=soon"},
 	changeRule: { // a rule that is named like a field must not draw the mistake to that field

@@ -72,7 +72,7 @@ func (r *request) decodeTTL() (time.Duration, error) {
 	if err := r.decodeBody("join_token_request", map[string]any{"ttl": &text}); err != nil || text == "" {
 		return 0, err
 	}
-	ttl, err := r.duration("ttl", text)
+	ttl, err := parseTime("ttl", text)
 	if err == nil && ttl <= 0 {
 		err = illegalArgument("[ttl] must be greater than zero, but was [%s]", text)
 	}

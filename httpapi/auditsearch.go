@@ -23,7 +23,10 @@ func moment(name, value string) error {
 
 // parseMoment reads a time of RFC 3339, or how long ago it was.
 func parseMoment(name, value string) (time.Time, error) {
-	if ago, err := timevalue.Parse(name, value); err == nil && ago >= 0 {
+	switch ago, err := parseTime(name, value); {
+	case timevalue.HasCapitalM(value):
+		return time.Time{}, err
+	case err == nil && ago >= 0:
 		return time.Now().Add(-ago), nil
 	}
 	t, err := time.Parse(time.RFC3339, value)
@@ -71,8 +74,6 @@ func (s *server) searchAudit(ctx context.Context, r *request) (answer, error) {
 	q.Limit, _ = strconv.Atoi(r.params["limit"])
 	q.Since, _ = parseMoment("since", r.params["since"])
 	q.Until, _ = parseMoment("until", r.params["until"])
-	r.warnOfMinutes("since", r.params["since"])
-	r.warnOfMinutes("until", r.params["until"])
 	result, err := s.security.SearchAudit(ctx, r.who, q)
 	events := make([]auditEvent, len(result.Records))
 	for i, e := range result.Records {

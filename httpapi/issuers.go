@@ -78,5 +78,5 @@ func (r *request) unusedFor() (time.Duration, error) {
 	if !given {
 		return 0, nil
 	}
-	return r.duration("unused_for", text)
+	return parseTime("unused_for", text)
 }

@@ -24,11 +24,6 @@ func (s *server) putClusterSettings(ctx context.Context, r *request) (answer, er
 	if err != nil {
 		return answer{}, err
 	}
-	for _, name := range clustersettings.Names() {
-		if text := texts[name]; text != nil && clustersettings.IsDuration(name) {
-			r.warnOfMinutes(name, *text)
-		}
-	}
 	set, err := s.admin.PutClusterSettings(ctx, r.who, texts)
 	return ok(object{{"acknowledged", true}, {"persistent", r.settingsForm(set, true)}, {"transient", object{}}}), err
 }

@@ -20,7 +20,7 @@ func (s *server) timeoutOf(r *request) (time.Duration, error) {
 		timeout = r.route.timeout
 	}
 	if text, ok := r.params["timeout"]; ok {
-		asked, err := r.duration("timeout", text)
+		asked, err := parseTime("timeout", text)
 		if err != nil {
 			return 0, err
 		}
@@ -39,14 +39,4 @@ func parseTime(name, text string) (time.Duration, error) {
 		return 0, illegalArgument("%s", err)
 	}
 	return d, nil
-}
-
-// duration is parseTime for a value that takes effect. It warns about a capital M.
-func (r *request) duration(name, text string) (time.Duration, error) {
-	r.warnOfMinutes(name, text)
-	return parseTime(name, text)
-}
-
-func (r *request) warnOfMinutes(name, text string) {
-	r.warn(timevalue.MinutesWarning("["+name+"]", text))
 }

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"time"
 
+	"jeton/internal/text/timevalue"
 	"jeton/security"
 )
 
@@ -25,28 +26,28 @@ func (r *request) decodeTokenOptions() (security.TokenOptions, error) {
 	fields := map[string]any{"expiration": &expiration, "metadata": p.anyObject(&o.Metadata), "roles": &texts{into: &o.Roles}, "renewable": &o.Renewable, "enroll_within": &enrollWithin}
 	err := p.document(func(key string) any { return fields[key] })
 	if err == nil {
-		o.Expiration, err = r.parseLifetime("expiration", expiration, "for a token that never expires")
+		o.Expiration, err = parseLifetime("expiration", expiration, "for a token that never expires")
 	}
 	if err == nil {
-		o.EnrollWithin, err = r.parseEnrollWithin(enrollWithin)
+		o.EnrollWithin, err = parseEnrollWithin(enrollWithin)
 	}
 	return o, err
 }
 
 // parseLifetime returns 0 if the field is absent; without says what that means.
-func (r *request) parseLifetime(field string, text *string, without string) (time.Duration, error) {
+func parseLifetime(field string, text *string, without string) (time.Duration, error) {
 	if text == nil {
 		return 0, nil
 	}
-	lifetime, err := r.duration(field, *text)
+	lifetime, err := parseTime(field, *text)
 	if err == nil && lifetime <= 0 {
 		err = illegalArgument("[%s] must be greater than zero, but was [%s]: leave it out %s", field, *text, without)
 	}
 	return lifetime, err
 }
 
-func (r *request) parseEnrollWithin(text *string) (time.Duration, error) {
-	return r.parseLifetime("enroll_within", text, "to get the token's value")
+func parseEnrollWithin(text *string) (time.Duration, error) {
+	return parseLifetime("enroll_within", text, "to get the token's value")
 }
 
 type rotatedToken struct {
@@ -74,13 +75,13 @@ func (r *request) decodeRotation() (rotation security.Rotation, err error) {
 	if err := r.decodeBody("rotate_service_token_request", fields); err != nil {
 		return rotation, err
 	}
-	if rotation.EnrollWithin, err = r.parseEnrollWithin(enrollWithin); err != nil {
+	if rotation.EnrollWithin, err = parseEnrollWithin(enrollWithin); err != nil {
 		return rotation, err
 	}
-	if rotation.Expiration, err = r.parseLifetime("expiration", expiration, "to keep the token's"); err != nil || text == nil {
+	if rotation.Expiration, err = parseLifetime("expiration", expiration, "to keep the token's"); err != nil || text == nil {
 		return rotation, err
 	}
-	grace, err := r.duration("grace_period", *text)
+	grace, err := parseTime("grace_period", *text)
 	if err == nil && grace < 0 {
 		err = illegalArgument("[grace_period] must not be negative, but was [%s]: [0] revokes the old secret at once", *text)
 	}
@@ -104,7 +105,10 @@ func (r *request) tokenFilter() (f security.TokenFilter, err error) {
 		f.CreatedBy = &name
 	}
 	if within, given := r.params["expires_within"]; given {
-		if f.ExpiresWithin, err = r.duration("expires_within", within); err != nil || f.ExpiresWithin <= 0 {
+		if f.ExpiresWithin, err = parseTime("expires_within", within); timevalue.HasCapitalM(within) {
+			return f, err
+		}
+		if err != nil || f.ExpiresWithin <= 0 {
 			return f, illegalArgument("[expires_within] must be a positive time, such as [30d]")
 		}
 	} else if f.OrAtRisk {

@@ -12,7 +12,6 @@ import (
 
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/spelling"
-	"jeton/internal/text/timevalue"
 	"jeton/security/service"
 )
 
@@ -58,9 +57,6 @@ func Warnings(s service.Service) (warnings []string) {
 	}
 	if s.URL != "" && service.NormalURL(s.URL) == service.NormalURL(s.Upstream) {
 		warnings = append(warnings, "[url] is the same as [upstream], so callers would bypass the rules: give the address of the guard or the gateway as [url]")
-	}
-	if warning := timevalue.MinutesWarning("[outage]", s.Outage); warning != "" {
-		warnings = append(warnings, warning+"; an outage time is at most 1d")
 	}
 	warnings = append(warnings, foreign("[public]", s.Public, spelling.Path)...)
 	public := parsed(s.Public)

@@ -84,10 +84,9 @@ func (all *sources) settings(configDir string) (Settings, error) {
 			continue
 		}
 		switch text := all.values[row.name]; {
+		case row.format.duration && timevalue.HasCapitalM(text):
+			return Settings{}, all.invalid(row.name, "it "+timevalue.ErrCapitalM.Error())
 		case row.format.parse(text):
-			if warning := timevalue.MinutesWarning("setting ["+row.name+"] from "+all.origin[row.name], text); row.format.duration && warning != "" {
-				all.warnings = append(all.warnings, warning)
-			}
 		case row.format.secret:
 			return Settings{}, fmt.Errorf("setting [%s] in %s cannot be used: allowed is %s", row.name, all.origin[row.name], row.format.allowed)
 		default:

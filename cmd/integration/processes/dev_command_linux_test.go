@@ -272,5 +272,5 @@ func TestThePageOnDevelopingWorks(t *testing.T) {
 
 func TestDevWarnsAboutItsSettings(t *testing.T) {
 	t.Parallel()
-	newProject(t).run("-E", "backup.interval=1M", "--", "true").want(exit.OK, "", "means minutes")
+	newProject(t).run("-E", "kubernetes.ca_config_map=ca", "--", "true").want(exit.OK, "", "without effect")
 }

@@ -14,7 +14,7 @@ import (
 	"jeton/security/token"
 )
 
-func TestTheAPIWarnsThatACapitalMMeansMinutes(t *testing.T) {
+func TestTheAPIRefusesACapitalM(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		n := nodetest.Start(t, 1).Nodes[0]
 		story.Create(t, n, "old")
@@ -26,15 +26,13 @@ func TestTheAPIWarnsThatACapitalMMeansMinutes(t *testing.T) {
 			{"GET", "/_security/service/_credentials?expires_within=90M", ""},
 			{"GET", "/_jeton/audit?since=90M", ""},
 			{"GET", "/_cluster/health?timeout=90M", ""},
+			{"PUT", "/_jeton/service/shop/orders", `{"outage":"90M"}`},
 		} {
-			for unit, want := range map[string]int{"M": 1, "m": 0} {
-				a := story.Must(t, n, c.method, strings.ReplaceAll(c.path, "M", unit), strings.ReplaceAll(c.body, "M", unit))
-				if got := a.Header.Get("X-Jeton-Warning"); strings.Count(got, "means minutes") != want {
-					t.Errorf("%v, with the unit %s: the warning is %q", c, unit, got)
-				}
+			if a := n.Do(c.method, c.path, c.body); a.Status != http.StatusBadRequest || !strings.Contains(a.Body, "minutes or months") {
+				t.Errorf("%v: %d %s", c, a.Status, a.Body)
 			}
+			story.Must(t, n, c.method, strings.ReplaceAll(c.path, "M", "m"), strings.ReplaceAll(c.body, "M", "m"))
 		}
-		testkit.WantIn(t, story.Must(t, n, "PUT", "/_jeton/service/shop/orders", `{"outage":"6M"}`).Body, "means minutes")
 	})
 }
 

@@ -12,7 +12,6 @@ import (
 	"jeton/client"
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
-	"jeton/internal/text/timevalue"
 	"jeton/security/service"
 )
 
@@ -67,11 +66,6 @@ func serviceOf(kind Kind, body json.RawMessage) (s service.Service) {
 		_ = json.Unmarshal(body, &s) // the reader or a node has written it
 	}
 	return s
-}
-
-// HasAmbiguousMinutes reports whether a step stores a duration with a capital M.
-func (p *Plan) HasAmbiguousMinutes() bool {
-	return slices.ContainsFunc(p.Steps, func(s Step) bool { return timevalue.MinutesWarning("", serviceOf(s.Kind, s.After).Outage) != "" })
 }
 
 // warnAboutUnchanged repeats the warnings about a record, because the cluster warns only about steps.

@@ -58,7 +58,7 @@ func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []strin
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		p.parsed = true
 		p.warnAboutEmptyFlags(cmd)
-		return p.checkDurationFlags(cmd)
+		return nil
 	}
 	p.args = args
 	words := []string{}

@@ -2,7 +2,6 @@ package timevalue
 
 import (
 	"errors"
-	"strings"
 	"time"
 )
 
@@ -54,14 +53,11 @@ func ReadPast(text string, now time.Time) (time.Time, error) {
 	return now.Add(-d), err
 }
 
-// length returns the duration. It refuses -1, and a capital M, because its callers cannot ask what the user meant.
+// length returns the duration. It refuses -1.
 func (v Value) length() (time.Duration, error) {
 	d, err := Parse("", v.Duration)
-	switch {
-	case d < 0:
+	if d < 0 {
 		return 0, errNoTime
-	case strings.HasSuffix(v.Duration, "M"):
-		return 0, errCapitalM
 	}
 	return d, err
 }

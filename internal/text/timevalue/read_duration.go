@@ -18,8 +18,10 @@ var (
 var (
 	errNoDuration = errors.New("must be a duration such as 30s, 1h30m, 90d or 2w")
 	errTooLong    = errors.New("is longer than 292 years: give a shorter duration")
-	errCapitalM   = errors.New("has the unit M, which could mean minutes or months: write m for minutes, or count in days, such as 30d")
 )
+
+// ErrCapitalM continues a sentence that begins with the name of a duration for which HasCapitalM is true.
+var ErrCapitalM = errors.New("has the unit M, which could mean minutes or months: write m for minutes, or count in days, such as 30d")
 
 // ReadDuration reads a duration that a user has typed, such as 90d, 2w, 1h30m or 1.5h.
 func ReadDuration(text string) (time.Duration, error) {
@@ -28,8 +30,8 @@ func ReadDuration(text string) (time.Duration, error) {
 	switch {
 	case text == "" || len(text) > maxLength || durationPart.ReplaceAllString(lower, "") != "":
 		return 0, errNoDuration
-	case capitalM.MatchString(text):
-		return 0, errCapitalM
+	case HasCapitalM(text):
+		return 0, ErrCapitalM
 	}
 	d, err := time.ParseDuration(durationPart.ReplaceAllStringFunc(lower, inGoUnits))
 	if err != nil { // the syntax is valid, so the sum has overflowed
@@ -51,7 +53,7 @@ func inGoUnits(part string) string {
 }
 
 // APIDuration converts a duration that a user has typed to the grammar of Parse, which the API uses. A string that
-// Parse accepts is returned unchanged, so 0, -1 and 6M keep their meanings.
+// Parse accepts is returned unchanged, so 0 and -1 keep their meanings.
 func APIDuration(text string) (string, error) {
 	if _, err := Parse("", text); err == nil {
 		return text, nil

@@ -18,7 +18,7 @@ func TestTypedDurationsBecomeThoseOfTheAPI(t *testing.T) {
 	for text, want := range map[string]string{
 		"2w": "14d", "1h30m": "90m", "1.5h": "90m", "1w2d": "9d", "2W": "14d", "1h0m1s": "3601s", "010m0s": "10m", "1.5µs": "1500nanos", "0w": "0s",
 		"0.7d": "1008m", "0.1w": "1008m", "1ms2micros3nanos": "1002003nanos",
-		"24h": "24h", "6M": "6M", "0": "0", "-1": "-1", "1000000000d": "1000000000d",
+		"24h": "24h", "900MS": "900MS", "0": "0", "-1": "-1", "1000000000d": "1000000000d",
 	} {
 		if got, err := Read(text, noon); err != nil || got.Duration != want {
 			t.Errorf("%s is read as %+v, %v, want %s", text, got, err, want)
@@ -48,7 +48,7 @@ func TestNonsenseIsRefusedWithItsReason(t *testing.T) {
 	for want, texts := range map[error][]string{
 		errNoTime:      {"", "10", "w", "1h30", "1h 30m", "-2w", "1y", "6mo", "1e3s", "1,5h", "P1D", "never", "5 days", "14:00", "06/01/2027", "2027-06-01-05:00", "1798761600"},
 		errTooLong:     {"15251w", "15000w15000w", "99999999999999999999s"},
-		errCapitalM:    {"1h30M", "1.5M", "6M2w"},
+		ErrCapitalM:    {"6M", "1h30M", "1.5M", "6M2w"},
 		errNoSuchDate:  {"2027-02-30", "2027-13-01 12:00 UTC", "2027-06-01 25:00", "2027-06-01 14:00 +9900"},
 		errUnknownZone: {"2027-06-01 14:00 PST", "2027-06-01 14:00 GMT+2"},
 		errNoHour:      {"2027-06-01 14:00-05:00", "2027-06-01 14:00-15:00"},

@@ -44,8 +44,11 @@ func Text(d time.Duration) string {
 }
 
 // Parse parses a whole number with a unit (`500ms`, `30s`, `1d`), 0, or -1. Longer
-// times than the longest Duration are reduced to it.
+// times than the longest Duration are reduced to it. It refuses the unit M.
 func Parse(name, text string) (time.Duration, error) {
+	if HasCapitalM(text) {
+		return 0, fmt.Errorf("[%s] %w", name, ErrCapitalM)
+	}
 	switch text {
 	case "0":
 		return 0, nil
@@ -71,16 +74,6 @@ func Parse(name, text string) (time.Duration, error) {
 		"a whole number with one of the units [nanos, micros, ms, s, m, h, d] is needed, as in [30s]", name, text)
 }
 
-// MinutesWarning returns a warning if a duration has the unit M, which people write for months, or else "".
-// where names the flag, setting or field.
-func MinutesWarning(where, text string) string {
-	digits, capital := strings.CutSuffix(text, "M")
-	if !capital {
-		return ""
-	}
-	n, err := strconv.ParseInt(digits, 10, 32)
-	if err != nil || n <= 0 {
-		return ""
-	}
-	return fmt.Sprintf("[%dM] in %s means minutes, not months: write %[1]dm for minutes, or give months in days, as in %[3]dd", n, where, 30*n)
-}
+// HasCapitalM reports whether a duration has the unit M. Elasticsearch reads it as minutes, but people write it for
+// months.
+func HasCapitalM(text string) bool { return capitalM.MatchString(text) }

@@ -201,13 +201,8 @@ func inputFiles(p *cli.Program, path string) (apply.Found, error) {
 	return apply.Found{Files: []apply.File{{Name: name, Data: data}}}, err
 }
 
-// confirm asks if the plan has an ambiguous duration, prunes records or cuts off callers. It returns nil for yes.
+// confirm asks if the plan prunes records or cuts off callers. It returns nil for yes.
 func confirm(p *cli.Program, plan *apply.Plan, prune bool) error {
-	if plan.HasAmbiguousMinutes() {
-		if err := p.ConfirmMinutes(); err != nil {
-			return err
-		}
-	}
 	deletions := plan.Deletions()
 	if !prune || deletions == "" {
 		return p.ConfirmCutOff(plan.CutsOffRecentCaller)

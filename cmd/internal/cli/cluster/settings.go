@@ -89,9 +89,6 @@ The settings of one node are in its jeton.yml instead.`,
 				if value, err = timevalue.APIDuration(value); err != nil {
 					return fmt.Errorf("%s %w; nothing was changed", name, err)
 				}
-				if value, err = p.CheckMinutes(cmd, name, value); err != nil {
-					return err
-				}
 			}
 			values[name] = value
 		}
