@@ -4,8 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"iter"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 )
 
@@ -342,9 +344,28 @@ func (c *Client) ClusterTokens(ctx context.Context, account string, report *Toke
 // MatchingClusterTokens is like [Client.ClusterTokens] for the tokens that match, as in [TokenFilter].
 func (c *Client) MatchingClusterTokens(ctx context.Context, account, match string, report *TokenReport) iter.Seq2[Token, error] {
 	query := nonEmpty(map[string]string{"detail": "true", "match": match})
-	return c.tokens(ctx, account, "?"+query.Encode(), members{"nodes_credentials": &report.Files}, func(req *http.Request) {
-		req.Header.Set("Accept", "application/vnd.elasticsearch+json;compatible-with=9")
-	})
+	return c.tokens(ctx, account, "?"+query.Encode(), members{"nodes_credentials": &report.Files}, fromAllNodes)
+}
+
+// fromAllNodes asks for the format of an account's credentials that has every node's file tokens.
+func fromAllNodes(req *http.Request) {
+	req.Header.Set("Accept", "application/vnd.elasticsearch+json;compatible-with=9")
+}
+
+// FileTokens asks every node for an account's file tokens. Only [Client.BuiltInAccounts] can have some.
+func (c *Client) FileTokens(ctx context.Context, account string) (files FileTokens, err error) {
+	for _, err := range c.tokens(ctx, account, "", members{"nodes_credentials": &files}, fromAllNodes) {
+		if err != nil {
+			return files, err
+		}
+	}
+	return files, nil
+}
+
+// BuiltInAccounts returns the sorted names of the built-in accounts that the caller may see.
+func (c *Client) BuiltInAccounts(ctx context.Context) ([]string, error) {
+	accounts, err := fetch[map[string]struct{}](ctx, c, http.MethodGet, accountsPath, nil)
+	return slices.Sorted(maps.Keys(accounts)), err
 }
 
 // NodeTokens lists only the names of an account's tokens, as one node has them. The report has that

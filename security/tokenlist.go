@@ -52,10 +52,8 @@ func (s *Service) ListTokens(ctx context.Context, who Identity, f TokenFilter) (
 		}
 		list.Incomplete = creator.incomplete
 	}
-	if f.Imported {
-		list.UsesMissingFrom = s.gatherUses(ctx)
-	} else {
-		s.gatherForUnused(ctx, f.UnusedFor)
+	if missing := s.gatherForList(ctx, f); f.Imported {
+		list.UsesMissingFrom = missing
 	}
 	state, unused, err := s.unusedIn(ctx, f.UnusedFor)
 	if err != nil {
@@ -95,12 +93,16 @@ func (v visible) matching(state *fsm.State, pattern listing.TokenPattern) iter.S
 	return pattern.Tokens(state, accounts...)
 }
 
-// gatherForUnused records the latest uses before a list of unused tokens is made, because people revoke those tokens.
-func (s *Service) gatherForUnused(ctx context.Context, unusedFor time.Duration) {
-	if unusedFor < minUnused { // there is no filter, or unusedIn will refuse it
-		return
+// gatherForList records the latest uses before a list of unused or imported tokens is made, because people revoke those
+// tokens. It returns the nodes that did not answer. A client must know of them before it sees an unused token, so they
+// are in a header too.
+func (s *Service) gatherForList(ctx context.Context, f TokenFilter) (missing []string) {
+	unused := f.UnusedFor >= minUnused // otherwise there is no filter, or unusedIn will refuse it
+	if !unused && !f.Imported {
+		return nil
 	}
-	if missing := s.gatherUses(ctx); missing != nil {
+	if missing = s.gatherUses(ctx); missing != nil && unused {
 		Warn(ctx, "no answer from "+strings.Join(missing, ", ")+", so uses there in the last minute are missing")
 	}
+	return missing
 }

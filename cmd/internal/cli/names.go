@@ -111,6 +111,12 @@ func (s Selection) NamesBuiltIn() bool {
 	return namespace == "elastic"
 }
 
+// MayHaveBuiltIn reports whether the selection can match something of a built-in account.
+func (s Selection) MayHaveBuiltIn() bool {
+	beginning, _, isPattern := strings.Cut(s.Match(), "*")
+	return s == "" || s.NamesBuiltIn() || (isPattern && strings.HasPrefix("elastic", beginning))
+}
+
 // NoteNoMatch explains a list that its selection has left empty. It does not repeat the selection, which may be a
 // misplaced secret.
 func (p *Program) NoteNoMatch(s Selection) {

@@ -10,7 +10,7 @@ import (
 
 func listCreatedBy(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, selected cli.Selection, filter jetonclient.TokenFilter) error {
 	list := newTokenListing(p, c, output, selected, TokenHeader, TokenInfo.QualifiedRow)
-	report, err := findTokens(ctx, c, filter, func(token TokenInfo) error {
+	report, err := findTokens(ctx, p, c, filter, func(token TokenInfo) error {
 		if filter.ExpiresWithin != 0 && !token.ExpiresWithin(filter.ExpiresWithin) {
 			return nil
 		}
