@@ -333,7 +333,7 @@ var RoleMappingKind = Kind{"role_mapping", "/_security/role_mapping/:name"}
 type RoleMapping struct {
 	Name string
 
-	Enabled  *bool           // While it is false, the mapping gives no roles. Nil means true.
+	Enabled  *bool           // While it is false, the mapping gives no roles. Nil means true, but a put without a condition keeps the current value.
 	Roles    []string        // The roles that it gives, which need not exist yet.
 	Rules    json.RawMessage // Who gets the roles: one of Elasticsearch's rules any, all and field, with except inside all.
 	Metadata json.RawMessage // Any notes. They decide nothing, and no key may begin with an underscore.

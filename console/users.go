@@ -89,7 +89,7 @@ func (c *console) createUser(r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	created, err := c.Security.PutUser(r.Context(), r.who, security.UserChange{Username: name, Password: r.password(), Roles: roles, Enabled: true})
+	created, err := c.Security.PutUser(security.IfAbsent(r.Context()), r.who, security.UserChange{Username: name, Password: r.password(), Roles: roles, Enabled: true})
 	if err == nil && !created {
 		err = replaced("user", name)
 	}
@@ -106,7 +106,7 @@ func (c *console) changeUser(r *request) (done, error) {
 	if !changed {
 		return done{next: userLink(u.Username), notice: sameRoles}, err
 	}
-	_, err = c.Security.PutUser(r.Context(), r.who, security.UserChange{
+	_, err = c.Security.PutUser(security.IfMatch(r.Context(), u.ETag()), r.who, security.UserChange{
 		Username: u.Username, Roles: roles, FullName: u.FullName, Email: u.Email, Metadata: u.Metadata, Enabled: u.Enabled,
 	})
 	return done{next: userLink(u.Username), notice: "The roles of " + u.Username + " were changed."}, err

@@ -17,13 +17,15 @@ type PutSettings struct {
 	Issuer      *string   `json:"issuer,omitempty"`
 	Audiences   *[]string `json:"audiences,omitempty"`    // a pointer keeps the type comparable
 	MaxLifetime *int64    `json:"max_lifetime,omitempty"` // milliseconds
+	// IfNoIssuer makes the command change nothing if the cluster has an issuer by then.
+	IfNoIssuer bool `json:"if_no_issuer,omitempty"`
 
 	Budget *int64 `json:"budget,omitempty"` // bytes; see State.Budget
 }
 
 func (c *PutSettings) apply(next *State) Code {
 	before := next.Settings()
-	if before.Version != c.Was {
+	if before.Version != c.Was || (c.IfNoIssuer && next.TokenSettings().Issuer != "") {
 		return Changed
 	}
 	settings := before

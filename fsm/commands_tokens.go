@@ -65,6 +65,8 @@ type RotateServiceToken struct {
 	GivenTo Creator `json:"given_to,omitzero"`
 	// Enrollment, with a Lifetime, makes the token await one.
 	Enrollment *EnrollmentString `json:"enrollment,omitempty"`
+	// If is the ETag of the token from which Expires and Lifetime were derived.
+	If Condition `json:"if,omitempty"`
 
 	// With UserManaged, the account must still exist and have these Roles. Only the first
 	// release wrote the two fields, and the second cannot read them.
@@ -79,6 +81,9 @@ func (c *RotateServiceToken) apply(next *State) Code {
 	}
 	if t.Hash == c.Hash {
 		return OK // applied before, by a proposal whose outcome was dropped
+	}
+	if !holds(c.If, t) {
+		return PreconditionFailed
 	}
 	if c.rolesChanged(next) {
 		return NotFound

@@ -7,12 +7,17 @@ import "cmp"
 type PutUser struct {
 	User User `json:"user"` // ID and Creator are ignored if the user exists
 	// By is added to the Writers if the password of an existing user changes.
-	By Creator `json:"by,omitzero"`
+	By Creator   `json:"by,omitzero"`
+	If Condition `json:"if,omitempty"`
 }
 
 func (c *PutUser) apply(next *State) Code {
+	known, there := next.User(c.User.Name)
+	if !holds(c.If, known) {
+		return PreconditionFailed
+	}
 	user, code := c.User, OK
-	if known, there := next.User(user.Name); there {
+	if there {
 		code, user.ID, user.Creator, user.Writers = Replaced, known.ID, known.Creator, known.Writers
 		chosen := cmp.Or(user.Password, known.Password)
 		user.Password = known.Password

@@ -54,6 +54,9 @@ func (c *PutRecord) Require(condition Condition) { c.If = condition }
 // Require implements Conditional.
 func (c *DeleteRecord) Require(condition Condition) { c.If = condition }
 
+// Require implements Conditional.
+func (c *PutUser) Require(condition Condition) { c.If = condition }
+
 // tagged is a pointer to a record that has an ETag.
 type tagged interface {
 	comparable
@@ -70,6 +73,24 @@ func holds[T tagged](c Condition, record T) bool {
 		return c == IfAbsent
 	}
 	return c == IfPresent || string(c) == record.ETag()
+}
+
+// ETag is a digest of what PutUser replaces. It leaves out the password, which PutUser can keep. Empty roles and
+// metadata count as none, because the API shows both alike.
+func (u *User) ETag() string {
+	metadata := u.Metadata
+	if metadata == nil {
+		metadata = json.RawMessage("{}")
+	}
+	return etag(append([]string{}, u.Roles...), u.FullName, u.Email, metadata, u.Disabled)
+}
+
+// ETag is a digest of what a rotation carries over: the lifetime of a renewable token, or the expiry of any other.
+func (t *ServiceToken) ETag() string {
+	if t.Renewal != nil {
+		return etag("lifetime", t.Renewal.Lifetime)
+	}
+	return etag("expires", t.Expires)
 }
 
 // ETag is a digest of the role's descriptor.

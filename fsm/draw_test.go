@@ -152,7 +152,7 @@ func anyUserCommand() *rapid.Generator[Command] {
 				Name: name, ID: id, Password: anyPassword.Draw(t, "password"), Roles: anyRoles.Draw(t, "roles"),
 				FullName: rapid.Ptr(rapid.String(), true).Draw(t, "full name"), Metadata: anyObject.Draw(t, "metadata"),
 				Disabled: rapid.Bool().Draw(t, "disabled"),
-			}, By: anyWriter.Draw(t, "by")}
+			}, By: anyWriter.Draw(t, "by"), If: rapid.SampledFrom([]Condition{"", "", IfAbsent, IfPresent}).Draw(t, "if")}
 		case 3:
 			return &DeleteUser{Name: name}
 		case 4:

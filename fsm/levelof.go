@@ -3,7 +3,7 @@ package fsm
 import "reflect"
 
 // LevelOf returns the feature level that a cluster must have reached for a command. It is the highest of the
-// command's own level and those of the records that it carries.
+// command's own level and those of the optional fields and records that it carries.
 func LevelOf(c Command) int {
 	level := commandsByType[reflect.TypeOf(c)].level
 	switch c := c.(type) {
@@ -15,6 +15,18 @@ func LevelOf(c Command) int {
 		return max(level, c.Trust.Added.Level)
 	case *PutRecord:
 		return max(level, c.Record.Fields.Level)
+	case *PutUser:
+		if c.If != "" {
+			return ConditionsLevel
+		}
+	case *RotateServiceToken:
+		if c.If != "" {
+			return ConditionsLevel
+		}
+	case *PutSettings:
+		if c.IfNoIssuer {
+			return ConditionsLevel
+		}
 	case *StageRestore:
 		for _, r := range c.Records {
 			level = max(level, r.level())

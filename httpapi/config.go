@@ -123,7 +123,11 @@ func rehearse(ctx context.Context, rehearsal *security.Rehearsal, c response.Rec
 		}
 		return v
 	case kind != nil && !deletes:
-		settings, err := decodeRecord(kind, c.Body)
+		body, err := decodeRecord(kind, c.Body)
+		if err != nil {
+			return security.Verdict{Err: err}
+		}
+		settings, err := kind.Decode(body)
 		if err != nil {
 			return security.Verdict{Err: err}
 		}

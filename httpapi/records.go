@@ -72,13 +72,13 @@ type createdWithWarnings struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// put replaces the whole record: a field that is left out gets its default.
+// put replaces the whole record.
 func (h recordHandlers) put(s *server, ctx context.Context, r *request) (answer, error) {
-	settings, err := decodeRecord(h.kind, r.body)
+	body, err := decodeRecord(h.kind, r.body)
 	if err != nil {
 		return answer{}, err
 	}
-	isNew, warnings, err := s.security.Put(ctx, r.who, h.kind, h.name(r), settings)
+	isNew, warnings, err := s.security.PutBody(ctx, r.who, h.kind, h.name(r), body)
 	if stored := specialAPIs[h.kind].stored; stored != nil {
 		return stored(createdWithWarnings{isNew, warnings}), err
 	}
@@ -118,7 +118,7 @@ func recordNotFound(_ *request, e *security.NotFoundError) *fault {
 }
 
 // decodeRecord reads the body of a PUT.
-func decodeRecord(kind *resource.Kind, text []byte) (resource.Settings, error) {
+func decodeRecord(kind *resource.Kind, text []byte) (resource.Body, error) {
 	p, body := newParser(kind.Operation("put")+"_request", text), resource.Body{}
 	fields := p.recordFields(kind.Fields, body)
 	if kind == resource.RoleMappings {
@@ -130,7 +130,7 @@ func decodeRecord(kind *resource.Kind, text []byte) (resource.Settings, error) {
 	if key := specialAPIs[kind].required; key != "" && body[key] == nil {
 		return nil, illegalArgument("Required [%s]", key)
 	}
-	return kind.Decode(body)
+	return body, nil
 }
 
 // recordFields is the target of an object with these fields.

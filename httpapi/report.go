@@ -38,6 +38,9 @@ func setReportHeaders(response *echo.Response, r *request, report *security.Repo
 	if r.warn(report.Warning()); len(r.warnings) > 0 {
 		response.Header().Set(warningHeader, strings.Join(r.warnings, ". "))
 	}
+	if r.etag != "" {
+		response.Header().Set("ETag", `"`+r.etag+`"`)
+	}
 	if note := report.Note(); note != "" {
 		response.Header().Set(noteHeader, note)
 	}

@@ -45,6 +45,7 @@ type request struct {
 	assertion     *security.Assertion   // the JWT of a form, instead of authorization
 	client        *security.OAuthClient // the id and secret of a form, instead of authorization
 	report        *security.Report      // nil before begin
+	etag          string                // of the record in the response
 	showsReport   bool                  // the response has the report in its headers
 
 	// Known once the request is authenticated.

@@ -156,7 +156,7 @@ var routes = []route{
 
 	{methods: "GET", path: usersPath, handler: (*server).users, params: userParams},
 	{methods: "GET", path: userPath, handler: (*server).users, params: userParams},
-	{methods: "PUT POST", path: userPath, handler: (*server).putUser, revokes: true, params: writeParams, body: requiredBody, action: account.ActionPutUser, findOut: findUser},
+	{methods: "PUT POST", path: userPath, handler: conditional((*server).putUser), revokes: true, params: withConditions(writeParams), body: requiredBody, action: account.ActionPutUser, findOut: findUser},
 	{methods: "DELETE", path: userPath, handler: (*server).deleteUser, params: writeParams, findOut: findUser},
 	{methods: "PUT POST", path: usersPath + "/_password", handler: (*server).changePassword, revokes: true, params: writeParams, body: requiredBody, action: account.ActionChangePassword, findOut: findPassword},
 	{methods: "PUT POST", path: userPath + "/_password", handler: (*server).changePassword, revokes: true, params: writeParams, body: requiredBody, action: account.ActionChangePassword, findOut: findPassword},

@@ -15,6 +15,9 @@ func (s *server) users(ctx context.Context, r *request) (answer, error) {
 	body := make(object, 0, len(list))
 	for _, u := range list {
 		body = append(body, member{u.Username, u})
+		if u.Username == r.segment("username") {
+			r.etag = u.ETag()
+		}
 	}
 	return foundSome(body, names), err
 }
@@ -58,7 +61,7 @@ func (s *server) putUser(ctx context.Context, r *request) (answer, error) {
 }
 
 func (r *request) decodeUser() (security.UserChange, error) {
-	u := security.UserChange{Username: r.segment("username"), Enabled: true}
+	u := security.UserChange{Username: r.segment("username"), Enabled: true, KeepEnabled: true}
 	name := u.Username
 	p := newParser(userParser, r.body)
 	fields := map[string]any{
@@ -71,7 +74,10 @@ func (r *request) decodeUser() (security.UserChange, error) {
 		"metadata":      p.anyObject(&u.Metadata),
 		"enabled":       &notNull{&u.Enabled},
 	}
-	err := p.document(func(key string) any { return fields[key] })
+	err := p.document(func(key string) any {
+		u.KeepEnabled = u.KeepEnabled && key != "enabled"
+		return fields[key]
+	})
 	if err == nil && name != u.Username {
 		err = illegalArgument("[username] in source does not match the username provided [%s]", u.Username)
 	}

@@ -104,6 +104,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"PutBody", "cluster:admin/xpack/security/role_mapping/put",
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, _, err := s.PutBody(ctx, who, resource.RoleMappings, resource.Name{"staff"}, resource.Body{})
+			return err
+		},
+	},
+	{
 		"Put", "cluster:admin/xpack/security/issuer/put",
 		[]string{"manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {

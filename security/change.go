@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	"jeton/fsm"
@@ -31,6 +32,29 @@ func (s *Service) Put(ctx context.Context, who Identity, kind *resource.Kind, na
 		}
 	}
 	return created, c.warnings, nil
+}
+
+// PutBody is Put for the fields that a request has. An omitted field gets its default. The exception is enabled,
+// which keeps its value unless the request is conditional: such a request states the whole record.
+func (s *Service) PutBody(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name, given resource.Body) (created bool, warnings []string, err error) {
+	_, hasEnabled := resource.Lookup(kind.Fields, "enabled")
+	keeps := hasEnabled && given["enabled"] == nil && conditionOf(ctx) == ""
+	for {
+		body, condition := maps.Clone(given), conditionOf(ctx)
+		if keeps { // if this node's state lags, the condition fails, and the state has caught up by the next attempt
+			condition = fsm.IfAbsent
+			if known, there := stored.Find(s.state.Current(), kind, name); there {
+				body["enabled"], condition = resource.BodyOf(known.Settings)["enabled"], fsm.Condition(known.ETag)
+			}
+		}
+		settings, err := kind.Decode(body)
+		if err != nil {
+			return false, nil, err
+		}
+		if created, warnings, err := s.Put(withCondition(ctx, condition), who, kind, name, settings); !keeps || !errors.Is(err, ErrPreconditionFailed) {
+			return created, warnings, err
+		}
+	}
 }
 
 // Delete removes a record. One that others depend on is removed only with force. IfMatch makes it
@@ -129,7 +153,7 @@ func (c *change) put(ctx context.Context) (created bool, err error) {
 			return c.make(ctx, wants, store.put)
 		}
 		judged.reserved = strings.Join(c.kind.AdminOnly(c.settings, known.Settings), ", ")
-		if asked := conditionOf(ctx); asked != "" && asked != asSeen && (asked != fsm.IfPresent || !there) {
+		if !meets(asSeen, conditionOf(ctx)) {
 			return false, ErrPreconditionFailed
 		}
 		if created, err := c.make(withCondition(ctx, asSeen), judged, store.put); !errors.Is(err, ErrPreconditionFailed) {

@@ -12,7 +12,7 @@ var ErrPreconditionFailed = errors.New("the record is not the one that [if_match
 
 type conditionKey struct{}
 
-// IfMatch returns a context in which a role or a record is put or deleted
+// IfMatch returns a context in which a user is put, or a role or a record is put or deleted,
 // only if it has this ETag; "*" matches any record that exists.
 func IfMatch(ctx context.Context, etag string) context.Context {
 	if etag == "*" {
@@ -33,6 +33,12 @@ func withCondition(ctx context.Context, c fsm.Condition) context.Context {
 func conditionOf(ctx context.Context) fsm.Condition {
 	c, _ := ctx.Value(conditionKey{}).(fsm.Condition)
 	return c
+}
+
+// meets reports whether a record fulfils the condition that a caller has asked for. asSeen is the record's ETag, or
+// fsm.IfAbsent.
+func meets(asSeen, asked fsm.Condition) bool {
+	return asked == "" || asked == asSeen || (asked == fsm.IfPresent && asSeen != fsm.IfAbsent)
 }
 
 // addCondition copies the context's condition into the command, because only Apply can decide it.

@@ -67,6 +67,19 @@ func (s *Service) Configured(ctx context.Context, who Identity, only string) (ro
 
 // ConfiguredSeq is like Configured, but decodes each record when it is yielded.
 func (s *Service) ConfiguredSeq(ctx context.Context, who Identity, only string) (roles []Tagged[account.Descriptor], records map[*resource.Kind]iter.Seq[Record], err error) {
+	// A caller who may read a role needs its ETag to change it safely, even without TLS or access to accounts.
+	_, isRole := s.state.Current().Role(only)
+	seesAccounts := who.May(account.ActionGetServiceAccounts) || who.delegate(account.ActionGetServiceAccounts) != nil
+	if isRole && who.May(account.ActionGetRole) && (s.requireTLS || !seesAccounts) {
+		if err := s.Authorize(ctx, who, account.ActionGetRole); err != nil {
+			return nil, nil, err
+		}
+		state, err := s.Fresh(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		return s.configuredRoles(state, only), nil, nil
+	}
 	if _, err := s.authorizeList(ctx, who, account.ActionGetServiceAccounts); err != nil {
 		return nil, nil, err
 	}
@@ -89,7 +102,6 @@ func (s *Service) ConfiguredSeq(ctx context.Context, who Identity, only string) 
 		get := kind.Actions().Get
 		switch v := (visible{who.May(get), who.delegate(get)}); {
 		case !v.all && (v.delegate == nil || !kind.Owned()): // a delegate can list issuers, but they are not its configuration
-		case name != nil && kind.Parent != nil && builtInAccount(kind.Owner(name)) != nil:
 		default:
 			_, records[kind] = v.records(state, kind, name)
 		}

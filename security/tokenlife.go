@@ -3,6 +3,7 @@ package security
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"time"
 
 	"jeton/fsm"
@@ -72,6 +73,14 @@ func (s *Service) RotateServiceToken(ctx context.Context, who Identity, namespac
 // RenewServiceToken gives an index-backed token a new secret, which has the same roles. Any secret
 // before the previous one is revoked at once.
 func (s *Service) RenewServiceToken(ctx context.Context, who Identity, namespace, service, name string, r Rotation) (CreatedToken, error) {
+	for { // each repetition follows a concurrent change of the token's lifetime
+		if rotated, err := s.tryRotation(ctx, who, namespace, service, name, r); !errors.Is(err, ErrPreconditionFailed) {
+			return rotated, err
+		}
+	}
+}
+
+func (s *Service) tryRotation(ctx context.Context, who Identity, namespace, service, name string, r Rotation) (CreatedToken, error) {
 	action := account.TokenAction(namespace, account.ActionRotateServiceToken)
 	ctx, _, err := s.authorizeClaim(ctx, who, claim{action: action, accounts: []string{namespace + "/" + service}, enrolls: r.EnrollWithin != 0})
 	if err != nil {
@@ -127,6 +136,9 @@ func (s *Service) rotate(ctx context.Context, who Identity, record *fsm.ServiceT
 	c := &fsm.RotateServiceToken{
 		Account: record.Account, Name: record.Name, ID: record.ID, GivenTo: s.recipient(who),
 		Hash: fsm.Sensitive(token.HashFast(b.Secret).Text()), PreviousUntil: lifetime.PreviousUntil(record, now, r.Grace),
+	}
+	if s.state.Current().Level() >= fsm.ConditionsLevel {
+		c.If = fsm.Condition(record.ETag())
 	}
 	if r.Expiration > 0 || expires != record.Expires {
 		c.Expires, c.PreviousUntil = &expires, min(c.PreviousUntil, expires)

@@ -13,13 +13,13 @@ paths:
       <<: *list
       operationId: getUsers
       summary: Get users by name
-      description: Commas separate several names.
+      description: Commas separate several names. For one name, the header `ETag` has the value for `If-Match`.
       responses: {"200": *users, "404": {$ref: NoneFound}}
     put: &put
       operationId: putUser
       summary: Create or replace a user
       x-privileges: [manage_security]
-      parameters: [$ref: Refresh]
+      parameters: [$ref: IfMatch, $ref: IfNoneMatch, $ref: Refresh]
       requestBody: {required: true, schema: {$ref: UserSettings}}
       responses: {"200": {$ref: Stored}}
     post: {<<: *put, operationId: putUserByPost}
@@ -109,7 +109,7 @@ components:
         enabled: {type: boolean}
     UserSettings:
       type: object
-      description: A new user needs a password or its hash. An existing one keeps its password without them.
+      description: A new user needs a password or its hash. An existing one keeps its password without them. Unless the request is conditional, an omitted `enabled` keeps its value too.
       required: [roles]
       properties: {<<: [*user, *newPassword]}
     UsersByName: {type: object, additionalProperties: {$ref: User}}

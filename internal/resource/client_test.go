@@ -193,6 +193,9 @@ func clientFieldOf(kind *Kind, f Field) clientField {
 		field.Adapter = "nameList"
 	case f.Default != "" && slices.Contains([]string{"bool", "int", "int64"}, field.Type): // zero is not the default
 		field.Type, field.Help = "*"+field.Type, field.Help+" Nil means "+f.Default+"."
+		if f.Key == "enabled" {
+			field.Help = strings.TrimSuffix(field.Help, ".") + ", but a put without a condition keeps the current value."
+		}
 	}
 	return field
 }

@@ -3,6 +3,7 @@
 package soak_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -27,6 +28,8 @@ func changeUser(r *run) {
 	switch _, exists := r.state().Users[name]; {
 	case !exists:
 		r.createUser(name, given)
+	case r.oneIn(5):
+		r.putWithoutEnabled(edit(func(u *spec.User) { u.Roles = given }), "/_security/user/"+name, map[string]any{"roles": append([]string{}, given...)})
 	case r.oneIn(4):
 		r.jeton(edit(func(u *spec.User) { u.Roles = given }), "user", "create", name, "--replace", "--role", strings.Join(given, ","))
 	case r.oneIn(4):
@@ -76,6 +79,11 @@ func (r *run) putMapping(name string, m spec.Mapping) {
 		rules = `{"all":[{"field":{"username":"*"}},{"except":` + rules + `}]}`
 	}
 	r.tell("%s", rules)
+	if present, exists := r.state().Mappings[name]; exists && present.Disabled == m.Disabled && r.oneIn(2) {
+		r.putWithoutEnabled(change{about: nobody, effect: func(s *spec.State) bool { return s.PutMapping(name, m) }},
+			"/_security/role_mapping/"+name, map[string]any{"roles": m.Roles, "rules": json.RawMessage(rules)})
+		return
+	}
 	r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.PutMapping(name, m) }},
 		"role-mapping", "create", name, "--replace", "--rules-file", r.file("rules.json", rules), "--role", strings.Join(m.Roles, ","), fmt.Sprint("--enabled=", !m.Disabled))
 }

@@ -27,7 +27,21 @@ func deleteRole(r *run) {
 
 func putAccount(r *run) {
 	name := pick(r, accounts...)
-	r.setRoles(r.owner(name), name, pick(r, roles, r.some(roles...)))
+	given := pick(r, roles, r.some(roles...))
+	if _, exists := r.state().Accounts[name]; !exists || !r.oneIn(4) {
+		r.setRoles(r.owner(name), name, given)
+		return
+	}
+	r.putWithoutEnabled(change{about: spec.Subject{Account: name}, effect: func(s *spec.State) bool {
+		return s.EditAccount(name, func(a *spec.Account) { a.Roles, a.Description = given, "" })
+	}}, "/_security/service/"+name, map[string]any{"roles": append([]string{}, given...)})
+}
+
+// putWithoutEnabled replaces a record through the API. The record stays enabled or disabled.
+func (r *run) putWithoutEnabled(c change, target string, fields map[string]any) {
+	body, err := json.Marshal(fields)
+	r.must(err)
+	r.perform("PUT "+target+" "+string(body), c, func() reply { return r.request(administrator, http.MethodPut, target, string(body)) })
 }
 
 func (r *run) setRoles(by, name string, roles []string) {

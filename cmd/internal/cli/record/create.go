@@ -124,6 +124,8 @@ func withRoles(ctx context.Context, p *cli.Program, c *cli.Client, given, curren
 func changed(kind *resource.Kind, settings, given resource.Body) jetonclient.Fields {
 	for _, f := range kind.Fields {
 		switch value, set := given[f.Key]; {
+		case f.Key == "enabled" && (set || settings[f.Key] == nil): // a node may take its absence as "keep"
+			resource.Set(settings, f.Key, string(value) != "false")
 		case set && !f.Required && (f.IsDefault(string(value)) || string(value) == `""`):
 			delete(settings, f.Key)
 		case set:
