@@ -29,7 +29,7 @@ func TestOnlyARefusalIsTheAnswerNo(t *testing.T) {
 		wantOutcome(admin.Terminal, "service explain shop/ordres --account shop/cart", exit.NotFound)
 		wantOutcome(admin.Terminal, "service explain shop/orders --account shop/catr", exit.NotFound)
 		wantOutcome(admin.Input(foreignJWT), "trust explain", exit.No)
-		admin.Has(admin.Do("service explain shop/orders --account", ""), exit.Failed, "--account is empty")
+		admin.Has(admin.Do("service explain shop/orders --account", ""), exit.Usage, "--account is empty")
 		admin.Exits(exit.No, detailed+" service explain shop/orders")
 	})
 }

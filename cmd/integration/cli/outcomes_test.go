@@ -177,32 +177,35 @@ func TestEveryDeletionCanRunAgain(t *testing.T) {
 }
 
 // A script's unset variable makes a flag empty.
-func TestNoCommandIgnoresAnEmptyAddressOrFileSilently(t *testing.T) {
+func TestAnEmptyAddressCredentialOrFileIsAUsageError(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		admin := commandtest.NewOperator(t)
 		refused := admin.With("JETON_PASSWORD=", "JETON_TOKEN=a-wrong-token") // so that nothing changes
 		for _, cmd := range clientCommands(admin) {
 			check := func(f *pflag.Flag) {
-				if f.Value.Type() != "string" || !slices.Contains([]string{"FILE", "DIRECTORY", "URL"}, cli.Placeholder(f)) || emptyIsAValue(cmd, f) {
+				named := slices.Contains([]string{"FILE", "DIRECTORY", "URL", "TOKEN"}, cli.Placeholder(f)) || f.Name == "user"
+				if !named || emptyIsAValue(cmd, f) {
 					return
 				}
-				namesFlag := regexp.MustCompile("--" + f.Name + "( is empty|: )").MatchString
-				if o := refused.Do(cmd.line, "--"+f.Name, ""); o.Code != exit.Usage && !namesFlag(o.Stderr) {
-					t.Errorf("jeton %s --%s '' does not name the flag: %s", cmd.line, f.Name, o.Stderr)
+				if o := refused.Do(cmd.line, "--"+f.Name, ""); o.Code != exit.Usage || !strings.Contains(o.Stderr, "--"+f.Name+" is empty") {
+					t.Errorf("jeton %s --%s '' exits with %d: %s", cmd.line, f.Name, o.Code, o.Stderr)
 				}
 			}
 			cmd.LocalFlags().VisitAll(check)
 			cmd.InheritedFlags().VisitAll(check)
 		}
-		admin.Has(admin.Do("whoami", "--url", ""), exit.OK, "--url is empty, so the command uses JETON_URL ("+admin.Node.URL()+") instead")
-		admin.Has(admin.Do("backup save -o json", filepath.Join(t.TempDir(), "saved"), "--passphrase-file", ""), exit.OK,
-			"--passphrase-file is empty, so the command uses no passphrase instead", `"ca_key": false`)
+		admin.With("JETON_URL=").Exits(exit.Usage, "whoami", "JETON_URL is empty")
+		admin.With("JETON_URL=").Succeeds("whoami --url " + admin.Node.URL())
+		for _, line := range []string{"start --join-file=", "start --config=", "dev --data=", "enroll dir --cacert=", "guard shop/orders --tls-cert=", "service-tokens list --config="} {
+			admin.Exits(exit.Usage, line, "is empty")
+		}
+		admin.Succeeds("account create shop/web --description=")
 	})
 }
 
-// emptyIsAValue reports whether the flag sets a field of a record, or a text in a gateway's configuration.
+// emptyIsAValue reports whether the flag sets a field of a record, which an empty value clears.
 func emptyIsAValue(cmd clientCommand, f *pflag.Flag) bool {
 	isField := cmd.Parent().Name() == "service" || cmd.Parent().Name() == "issuer" || cmd.Parent().Name() == "role-mapping"
-	return (isField || cmd.name == "gateway") && cmd.LocalFlags().Lookup(f.Name) != nil && f.Name != "url"
+	return isField && cmd.LocalFlags().Lookup(f.Name) != nil && f.Name != "url"
 }

@@ -32,14 +32,14 @@ func TestAnEmptyCredentialNeverUsesTheSession(t *testing.T) {
 		for _, command := range []string{"whoami", "user list", "account list", "status", "health --wait-for-status green --timeout 1h"} {
 			args := strings.Fields(command)
 			for _, flag := range []string{"--token", "--token-file", "--user", "--password-file"} {
-				kim.Begin(append(args, flag, "")...).Ends(1, flag+" is empty", "stored sign-in")
+				kim.Begin(append(args, flag, "")...).Ends(64, flag+" is empty")
 			}
 			for _, variable := range []string{"JETON_TOKEN", "JETON_USER", "JETON_PASSWORD"} {
 				kim.with(variable+"=").Begin(args...).Ends(1, variable+" is empty", "stored sign-in")
 			}
 		}
 		kim.with("JETON_TOKEN=\r\n").Begin("whoami").Ends(1, "JETON_TOKEN is empty")
-		kim.Begin("whoami", "--token", " ").Ends(1, "is empty")
+		kim.Begin("whoami", "--token", " ").Ends(64, "is empty")
 		for _, content := range []string{"", "\n", "# none yet\n", `""`} {
 			path := filepath.Join(t.TempDir(), "token")
 			testkit.WriteFile(t, path, content)
@@ -47,11 +47,11 @@ func TestAnEmptyCredentialNeverUsesTheSession(t *testing.T) {
 		}
 		kim.Begin("whoami", "--password-file", "-").Ends(1, "stdin is empty")
 
-		// Beside another credential, an empty one counts as absent.
+		// Beside another credential, an empty variable counts as absent.
 		if out := admin.with("JETON_TOKEN=", "JETON_USER=").Begin("whoami").Ends(0, "elastic"); strings.Contains(out, "empty") {
 			t.Error(out)
 		}
-		admin.Begin("whoami", "--token", "").Ends(0, "elastic", "warning: --token is empty")
+		admin.Begin("whoami", "--token", "").Ends(64, "--token is empty")
 		kim.with("JETON_TOKEN=").Begin("logout").Ends(0, "Signed out")
 	})
 }

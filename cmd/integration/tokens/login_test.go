@@ -77,7 +77,7 @@ func TestAJobLogsInWithTheJWTOfItsPlatform(t *testing.T) {
 		if narrow := login(actions, flag, "read"); !passes(narrow, "role=read") || passes(narrow, "role=write") {
 			t.Errorf("%s does not narrow the access token", flag)
 		}
-		login(actions, flag, "").Expect(t, exit.Usage, "", "the value of "+flag+" is empty")
+		login(actions, flag, "").Expect(t, exit.Usage, "", flag+" is empty")
 	}
 	if bound := login(actions, "--audience", service); !passes(bound, "role=read&audience="+service) || passes(bound, "role=read") {
 		t.Error("--audience does not bind the access token")

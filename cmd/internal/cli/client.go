@@ -37,7 +37,7 @@ type Client struct {
 	urlFile    string // has the nodes' addresses; "" if a flag or a variable has them
 	URLFromEnv bool   // JETON_URL has the nodes' addresses
 
-	emptyCredential string    // a credential's flag or variable that was given without a value
+	emptyCredential string    // a credential's variable that is set without a value
 	cas             []byte    // the content of the CA file, which may be a pipe; nil for the system's CAs
 	remembered      bool      // the addresses are those that `jeton login` has remembered
 	staleCAAdvice   string    // see Program.staleCAAdvice

@@ -39,8 +39,6 @@ type ClientFlags struct {
 	PasswordFile string
 	token        string
 	TokenFile    string
-	credentials  []*pflag.Flag // to tell an empty flag from an absent one
-	addresses    []*pflag.Flag // likewise
 
 	// Enrolled is set by --identity, which takes the place of JETON_CACERT even if the directory has no CA.
 	// Only ServerClient uses the directory.
@@ -55,14 +53,12 @@ type ClientFlags struct {
 
 func (f *ClientFlags) RegisterAddress(flags *pflag.FlagSet) {
 	flags.StringVar(&f.url, "url", "", "`URL` of any node, or of several, separated by commas: if one does not answer, the next is asked (JETON_URL; default "+defaultURL+")")
-	f.addresses = append(f.addresses, flags.Lookup("url"))
 	flags.StringVar(&f.caCert, "cacert", "", "`file` with the CA certificates to trust instead of the system's (JETON_CACERT)")
 }
 
 // RegisterNodeURL adds a second name for --url, for a command in which --url would be ambiguous.
 func (f *ClientFlags) RegisterNodeURL(flags *pflag.FlagSet) {
 	flags.StringVar(&f.url, "node-url", "", "`URL` of any node; this command refuses --url (JETON_URL)")
-	f.addresses = append(f.addresses, flags.Lookup("node-url"))
 }
 
 func (f *ClientFlags) Register(flags *pflag.FlagSet) {
@@ -71,19 +67,6 @@ func (f *ClientFlags) Register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.PasswordFile, "password-file", "", "`file` with the user's password, - for stdin (JETON_PASSWORD; a terminal is asked)")
 	flags.StringVar(&f.token, "token", "", "bearer `token`; others may see it in the list of processes (JETON_TOKEN)")
 	flags.StringVar(&f.TokenFile, "token-file", "", "`file` with a bearer token, - for stdin")
-	for _, name := range []string{"token", "token-file", "user", "password-file"} {
-		f.credentials = append(f.credentials, flags.Lookup(name))
-	}
-}
-
-// emptyFlag returns a credential flag that was given without a value, as by --token "$UNSET", or "".
-func (f ClientFlags) emptyFlag() string {
-	for _, flag := range f.credentials {
-		if flag.Changed && flag.Value.String() == "" {
-			return "--" + flag.Name
-		}
-	}
-	return ""
 }
 
 // EmptyVariable returns a credential variable that is set but empty, or "".
@@ -117,7 +100,7 @@ func (f ClientFlags) Words() string {
 // NewClient makes the client for the flags and the environment. If they give neither an address nor
 // credentials, it is for the address that `jeton login` has remembered.
 func (p *Program) NewClient(f ClientFlags) (*Client, error) {
-	empty := cmp.Or(f.emptyFlag(), p.EmptyVariable())
+	empty := p.EmptyVariable()
 	if p.Getenv("JETON_TOKEN")+p.Getenv("JETON_USER")+p.Getenv("JETON_PASSWORD") == "" {
 		if empty != "" && p.RememberedAddresses(f) != nil {
 			return nil, emptyCredentialError(empty)
@@ -176,7 +159,12 @@ func (p *Program) trustedCAs(f ClientFlags) ([]byte, error) {
 	return cas, err
 }
 
-func (p *Program) nodes(f ClientFlags) ([]*url.URL, error) { return parseURLs(p.Addresses(f)) }
+func (p *Program) nodes(f ClientFlags) ([]*url.URL, error) {
+	if f.url+f.rememberedURL+p.Getenv("JETON_URL") == "" && p.isSet("JETON_URL") {
+		return nil, UsageErrorf("JETON_URL is empty: give it a value, or unset it")
+	}
+	return parseURLs(p.Addresses(f))
+}
 
 // WithClient is the RunE of a command that begins with a client. Without credentials in the flags or
 // the environment, the client has the session of `jeton login`.
@@ -309,9 +297,6 @@ func (p *Program) authorization(f ClientFlags) (string, error) {
 		return p.basic(f.user, f.PasswordFile)
 	}
 	byToken, byUser = p.Getenv("JETON_TOKEN") != "", p.Getenv("JETON_USER") != "" || p.Getenv("JETON_PASSWORD") != ""
-	if flag := f.emptyFlag(); flag != "" && byToken != byUser {
-		p.Notef("warning: %s is empty, so the credentials in the environment are used instead", flag)
-	}
 	switch {
 	case byToken && byUser:
 		return "", UsageErrorf("JETON_TOKEN and JETON_USER with JETON_PASSWORD exclude each other: unset JETON_TOKEN, or the other two")

@@ -1,49 +1,34 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
-// fallback is what a command uses in place of an empty flag: the variable if that is set, or else the default.
-type fallback struct{ variable, otherwise string }
+const emptyIsAValue = "jeton_empty_is_a_value"
 
-// fallbacks has the flags for which an empty value counts as no flag. That is usually a script's unset variable.
-// The flags of credentials have their own messages.
-var fallbacks = map[string]fallback{
-	"account":           {"", "no account"},
-	"cacert":            {"JETON_CACERT", "the default CA"},
-	"config":            {"JETON_PATH_CONF", "the default directory"},
-	"data":              {"", "a temporary directory"},
-	"jwt-file":          {"JETON_JWT_FILE", "the default source of a JWT"},
-	"names-file":        {"", "its argument"},
-	"new-password-file": {"", "the terminal or stdin"},
-	"node-url":          {"JETON_URL", "the default address"},
-	"passphrase-file":   {"", "no passphrase"},
-	"upstream-cacert":   {"", "the system's list of CAs"},
-	"url":               {"JETON_URL", "the default address"},
-	"value-file":        {"", "its argument"},
+// AllowEmpty exempts a flag whose empty value has a meaning, such as clearing a field.
+func AllowEmpty(flags *pflag.FlagSet, name string) {
+	_ = flags.SetAnnotation(name, emptyIsAValue, []string{}) // it fails only for an unknown flag
 }
 
-// warnAboutEmptyFlags names each empty flag that the command ignores, and what the command uses instead.
-func (p *Program) warnAboutEmptyFlags(cmd *cobra.Command) {
+// refuseEmptyFlags stops a script whose variable is unset. If the flag counted as absent, the command would act on a
+// different cluster, as a different user, or without the file.
+func refuseEmptyFlags(cmd *cobra.Command) (err error) {
+	isEmpty := func(value string) bool { return strings.TrimSpace(value) == "" }
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		instead, ignored := fallbacks[f.Name]
-		if !ignored || f.Value.Type() != "string" || f.Value.String() != "" || f.DefValue != "" { // an empty value replaces a default
-			return
+		_, allowed := f.Annotations[emptyIsAValue]
+		empty := f.Value.Type() == "string" && isEmpty(f.Value.String())
+		// An empty list of roles or paths is a value, but an empty file or address is not.
+		if list, isList := f.Value.(pflag.SliceValue); isList && slices.Contains([]string{"FILE", "URL", "ADDRESS"}, Placeholder(f)) {
+			empty = len(list.GetSlice()) == 0 || slices.ContainsFunc(list.GetSlice(), isEmpty)
 		}
-		used, value := instead.otherwise, p.Getenv(instead.variable)
-		switch {
-		case cmd.Flags().Changed("identity") && (f.Name == "url" || f.Name == "cacert"):
-			used = "that of --identity"
-		case instead.variable == "" || value == "" || !strings.Contains(f.Usage, instead.variable): // jeton enroll reads no variable
-		case strings.Contains(value, "@"): // an address with a password
-			used = instead.variable
-		default:
-			used = instead.variable + " (" + value + ")"
+		if empty && !allowed && err == nil {
+			err = UsageErrorf("--%s is empty: give it a value, or leave the flag out", f.Name)
 		}
-		p.Notef("warning: --%s is empty, so the command uses %s instead", f.Name, used)
 	})
+	return err
 }

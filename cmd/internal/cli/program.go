@@ -57,8 +57,7 @@ func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []strin
 	root.SetUsageTemplate(usageTemplate)
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		p.parsed = true
-		p.warnAboutEmptyFlags(cmd)
-		return nil
+		return refuseEmptyFlags(cmd)
 	}
 	p.args = args
 	words := []string{}

@@ -12,8 +12,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/pflag"
-
 	"jeton/internal/system/localfile"
 )
 
@@ -108,11 +106,10 @@ func (p *Program) rememberedFor(f ClientFlags) (remembered, error) {
 	return r, nil
 }
 
-// givesAddress also counts an empty flag or variable. A script whose variable is unset must not reach the
+// givesAddress also counts an empty variable. A script whose variable is unset must not reach the
 // cluster of the person who runs it.
 func (p *Program) givesAddress(f ClientFlags) bool {
-	changed := func(flag *pflag.Flag) bool { return flag.Changed }
-	return f.url != "" || f.rememberedURL != "" || slices.ContainsFunc(f.addresses, changed) || p.isSet("JETON_URL")
+	return f.url != "" || f.rememberedURL != "" || p.isSet("JETON_URL")
 }
 
 func defaultNodes() []*url.URL {

@@ -55,9 +55,6 @@ func (f *Flag) Apply(flags *pflag.FlagSet, nodes *cli.ClientFlags) error {
 	if !flags.Changed("identity") {
 		return nil
 	}
-	if f.dir == "" { // an unset variable must not result in a different identity
-		return cli.UsageErrorf("the value of --identity is empty")
-	}
 	for _, name := range []string{"token", "token-file", "file", "jwt-file", "as-me"} {
 		if flags.Changed(name) {
 			return cli.UsageErrorf("--identity and --%s exclude each other", name)

@@ -79,12 +79,6 @@ code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignore
 			if err := o.identity.Apply(cmd.Flags(), &o.nodes); err != nil {
 				return err
 			}
-			// An unset variable must not result in a different identity.
-			for _, name := range []string{"account", "token-file", "jwt-file"} {
-				if flag := cmd.Flag(name); flag.Changed && flag.Value.String() == "" {
-					return cli.UsageErrorf("the value of --%s is empty", name)
-				}
-			}
 			if o.asMe && o.account+o.tokenFile+o.jwtFile != "" {
 				return cli.UsageErrorf("--as-me calls as you, not as an account: leave out --account, --token-file and --jwt-file")
 			}

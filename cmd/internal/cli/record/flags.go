@@ -41,6 +41,7 @@ func addFieldFlags(set *pflag.FlagSet, kind *resource.Kind, except string) field
 		default:
 			set.String(name, "", usage)
 		}
+		cli.AllowEmpty(set, f.FlagName())
 	}
 	return flags
 }
