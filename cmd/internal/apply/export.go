@@ -102,7 +102,7 @@ func AsJSON(file []byte) ([]byte, error) {
 	}
 	var b bytes.Buffer
 	err = json.Indent(&b, []byte(nodeJSON(top)+"\n"), "", "  ")
-	return safetext.JSON(b.Bytes()), err
+	return safetext.ASCIIJSON(b.Bytes()), err
 }
 
 // nodeJSON keeps the order of keys and the spelling of numbers, which decoding would lose.
@@ -131,8 +131,7 @@ func encode(file *yaml.Node) ([]byte, error) {
 	e := yaml.NewEncoder(&b)
 	e.SetIndent(2)
 	err := cmp.Or(e.Encode(file), e.Close())
-	// Hidden characters are inside double quotes, where YAML has the escapes of JSON.
-	return safetext.JSON(b.Bytes()), err
+	return safetext.ASCIIYAML(b.Bytes()), err // stringNode has quoted every string that needs escapes
 }
 
 func mapping() *yaml.Node { return &yaml.Node{Kind: yaml.MappingNode} }

@@ -25,17 +25,40 @@ func Hidden(r rune) bool {
 // JSON returns JSON text with the same meaning in which hidden characters are escapes. It
 // returns text itself if there are none. A document may be passed in pieces, provided that
 // no piece ends inside a character.
-func JSON(text []byte) []byte {
+func JSON(text []byte) []byte { return escapeEncoded(text, Hidden, appendJSONEscape) }
+
+// ASCIIJSON is like JSON, but escapes all characters outside of ASCII. The result survives Windows
+// PowerShell 5, which decodes redirected output with the console's code page.
+func ASCIIJSON(text []byte) []byte { return escapeEncoded(text, anyRune, appendJSONEscape) }
+
+// ASCIIYAML is ASCIIJSON for YAML that has such characters only in double quotes and comments.
+func ASCIIYAML(text []byte) []byte { return escapeEncoded(text, anyRune, appendYAMLEscape) }
+
+func anyRune(rune) bool { return true }
+
+func appendJSONEscape(out []byte, r rune) []byte {
+	for _, unit := range utf16.AppendRune(nil, r) {
+		out = fmt.Appendf(out, `\u%04x`, unit)
+	}
+	return out
+}
+
+func appendYAMLEscape(out []byte, r rune) []byte {
+	if utf16.RuneLen(r) == 2 { // YAML has no surrogate pairs
+		return fmt.Appendf(out, `\U%08x`, r)
+	}
+	return appendJSONEscape(out, r)
+}
+
+// escapeEncoded escapes invalid UTF-8, and the characters from DEL upwards that match.
+func escapeEncoded(text []byte, matches func(rune) bool, appendEscape func([]byte, rune) []byte) []byte {
 	var out []byte
 	copied := 0
 	// An encoder has escaped C0 inside strings, and outside them it is white space.
 	for i := belowDEL(text); i < len(text); i += belowDEL(text[i:]) {
 		r, size := utf8.DecodeRune(text[i:])
-		if Hidden(r) || r == utf8.RuneError && size == 1 {
-			out = append(out, text[copied:i]...)
-			for _, unit := range utf16.AppendRune(nil, r) {
-				out = fmt.Appendf(out, `\u%04x`, unit)
-			}
+		if matches(r) || (r == utf8.RuneError && size == 1) {
+			out = appendEscape(append(out, text[copied:i]...), r)
 			copied = i + size
 		}
 		i += size
