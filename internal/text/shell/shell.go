@@ -1,8 +1,9 @@
-// Package shell renders commands that people copy into a POSIX shell.
+// Package shell renders commands that people copy into a POSIX shell or fish.
 package shell
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -39,7 +40,7 @@ func Quote(s string) string {
 	case s != "" && s[0] != '=' && !strings.ContainsFunc(s, special): // zsh expands a leading "="
 		return s
 	case utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }):
-		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+		return "'" + outsideQuotes.ReplaceAllStringFunc(s, escapeOutsideQuotes) + "'"
 	}
 	// Not every sh has $'...', but every sh has printf.
 	body := strings.TrimRight(s, "\n")
@@ -57,6 +58,14 @@ func Quote(s string) string {
 		word.WriteString("'" + newlines + "'")
 	}
 	return word.String()
+}
+
+// outsideQuotes matches what cannot stand in single quotes. There, fish takes a backslash for an escape
+// if a quote or another backslash follows.
+var outsideQuotes = regexp.MustCompile(`'|\\[\\']+|\\$`)
+
+func escapeOutsideQuotes(s string) string {
+	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(s) + "'"
 }
 
 // special reports whether r needs quotes.

@@ -9,9 +9,9 @@ import (
 func TestAShellReadsEveryWordAsItWasGiven(t *testing.T) {
 	words := []string{
 		"", "plain", "read only", "it's", `"`, `\`, "$HOME", "`id`", "$(id)", "*", "?", "#", "~", "a;b", "!!", "{a,b}", "=ls",
-		"-h", "100%", "größe", "\x1b[31m", "-\u202e%s'\\", "\u009b1", "a\nb", "a\n\n", "\n", "\xff",
+		`a\\b`, `a\'b`, "-h", "100%", "größe", "\x1b[31m", "-\u202e%s'\\", "\u009b1", "a\nb", "a\n\n", "\n", "\xff",
 	}
-	for _, name := range []string{"sh", "bash", "zsh"} {
+	for _, name := range []string{"sh", "bash", "zsh", "fish"} {
 		if _, err := exec.LookPath(name); err != nil {
 			continue
 		}

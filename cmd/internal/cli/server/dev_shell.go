@@ -16,6 +16,7 @@ type devShell struct {
 	curl       string
 	curlWithCA string
 	quote      func(word string) string
+	alias      func(program string) string // ends the line, and makes jeton run the program
 
 	// An environment line is lineStart, followed by variables with separator between them.
 	lineStart, separator string
@@ -25,9 +26,9 @@ type devShell struct {
 	fileContent string
 	prependPath string
 	prependHost string // adds hosts to the shell's own no_proxy
-	alias       string // ends the line, and makes jeton run the given program
 }
 
+// posixShell has only syntax that fish shares, from its version 3.4.
 var posixShell = devShell{
 	Terminal:    "terminal",
 	Line:        "the export line",
@@ -40,8 +41,9 @@ var posixShell = devShell{
 	variable:    "%s=%s",
 	fileContent: `"$(cat %s)"`,
 	prependPath: `%s:"$PATH"`,
-	prependHost: `%s"${no_proxy:-${NO_PROXY-}}"`, // curl ignores NO_PROXY once no_proxy is set
-	alias:       `; jeton() { %s "$@"; }`,
+	// curl ignores NO_PROXY once no_proxy is set, and fish has no ${…}.
+	prependHost: `%s"$(sh -c 'echo "${no_proxy:-$NO_PROXY}"')"`,
+	alias:       func(program string) string { return "; alias jeton=" + shell.Quote(shell.Quote(program)) }, // the shell parses an alias again
 }
 
 var powerShell = devShell{
@@ -57,7 +59,7 @@ var powerShell = devShell{
 	fileContent: "(Get-Content -LiteralPath %s)",
 	prependPath: "%s+';'+$env:PATH",
 	prependHost: "%s+$env:no_proxy",
-	alias:       "; Set-Alias jeton %s",
+	alias:       func(program string) string { return "; Set-Alias jeton " + shell.QuotePowerShell(program) },
 }
 
 // shellOn returns the usual shell of an operating system. Git Bash and MSYS2 set MSYSTEM.

@@ -88,7 +88,6 @@ func (c *devCluster) welcome(sh devShell, getenv func(string) string) welcome {
 		w.File = file
 		variables = append(variables, devVariable{"JETON_PASSWORD", sh.format(sh.fileContent, file)})
 	}
-	// The name does not start with JETON_, because a node would warn about an unknown setting.
 	variables = append(variables, devVariable{"DEV_DIR", sh.quote(c.plan[0].clusterDir())})
 	// curl would send the password to an HTTP proxy, even for loopback. Unlike child.NoProxy, the line does not
 	// depend on this environment, because the proxy may be set only in the other terminal or in .curlrc. The
@@ -110,7 +109,7 @@ func exportWithProgram(sh devShell, variables []devVariable) string {
 	case isNamedJeton(program):
 		return sh.export(append(variables, devVariable{"PATH", sh.format(sh.prependPath, filepath.Dir(program))}))
 	default:
-		return sh.export(variables) + sh.format(sh.alias, program)
+		return sh.export(variables) + sh.alias(program)
 	}
 }
 
