@@ -170,7 +170,11 @@ func (g *goldenStory) changeMembers(secret string, withRepair bool) {
 	invited.start(g.program, "--join", token)
 	seeded.start(g.program)
 	g.waitGreen(g.program)
-	g.command(g.program, "ca", "rotate")
+	if withRepair { // these releases have the flag, and the fleet's list is incomplete just after a join
+		g.command(g.program, "ca", "rotate", "--yes")
+	} else {
+		g.command(g.program, "ca", "rotate")
+	}
 	invited.stop()
 	invited.http = testkit.FreeAddress(g.t)
 	invited.start(g.program)

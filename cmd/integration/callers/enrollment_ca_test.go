@@ -36,7 +36,7 @@ func TestEnrolledMachinesRenewAndFollowRotationsOfTheCA(t *testing.T) {
 			s.trust(s.ann.Succeeds("jeton ca cert").Stdout)
 			s.machine("").Succeeds("jeton token renew --identity "+timer, "stored the cluster's changed CA")
 			time.Sleep(5 * time.Minute)
-			s.admin.Succeeds("jeton ca rotate --if-ready")
+			s.admin.Succeeds("jeton ca rotate")
 			s.machine(unused).Exits(1, "jeton enroll "+s.newDirectory(), "if the cluster's CA was replaced")
 			s.machine(meanwhile).Succeeds("jeton enroll " + s.newDirectory())
 			s.restartNodes()
@@ -84,7 +84,7 @@ func TestACAThatSomebodyAddsOutlastsARotation(t *testing.T) {
 		dir, first := s.enroll("shop/web/a"), testkit.ReadFile(s.T, s.caFile)
 		company := testkit.ReadFile(s.T, testkit.CompanyCertificate(s.T, "localhost").CA)
 		testkit.WriteFile(s.T, dir+"/ca.crt", s.file(dir, "ca.crt")+"\n"+company)
-		for _, step := range []string{"jeton ca rotate --prepare", "jeton ca rotate"} {
+		for _, step := range []string{"jeton ca rotate --prepare", "jeton ca rotate --yes"} {
 			s.admin.Succeeds(step)
 			s.trust(s.admin.Succeeds("jeton ca cert").Stdout)
 			s.machine("").Succeeds("jeton token renew --identity "+dir, "changed CA")

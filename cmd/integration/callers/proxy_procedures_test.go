@@ -43,7 +43,7 @@ func TestGuardsAndProxiesFollowACARotation(t *testing.T) {
 		testkit.WriteFile(t, s.caFile, "")
 		time.Sleep(20 * time.Second)
 		testkit.WriteFile(t, s.caFile, string(s.cluster.CACert()))
-		for _, rotate := range [][]string{{"ca", "rotate", "--prepare"}, {"ca", "rotate"}} {
+		for _, rotate := range [][]string{{"ca", "rotate", "--prepare"}, {"ca", "rotate", "--yes"}} {
 			s.admin().Must(rotate...)
 			testkit.WriteFile(t, s.caFile, s.admin().Jeton("ca", "cert").Stdout)
 		}

@@ -167,7 +167,7 @@ func afterARotation(t *testing.T, w world) {
 	story.WantStatus(t, http.StatusForbidden, w.renewTo(old, token.NewSecret()), "the old value's renewal")
 	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--token-file", path), "was rotated")
 	testkit.WantIn(t, w.admin(t).Printed(0, "token", "renew", "--token-file", fresh), "is not due")
-	w.admin(t).Must("token", "rotate", "shop/web/rotated", "--renewable=false", "--output-file", fresh)
+	w.admin(t).Must("token", "rotate", "shop/web/rotated", "--renewable=false", "--yes", "--output-file", fresh)
 	testkit.WantIn(t, w.admin(t).Printed(1, "token", "renew", "--token-file", fresh), "not a renewable")
 }
 

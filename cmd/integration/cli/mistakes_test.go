@@ -243,11 +243,6 @@ func TestADateWorksInPlaceOfADuration(t *testing.T) {
 		o.Must("node", "join-token", "--expires", day(2))
 		o.Must("trust", "list", "--unused", day(-2))
 		o.Must("issuer", "list", "--unused", day(-2))
-		for _, line := range []string{"create shop/web/a --enroll", "create shop/web/b --renewable", "rotate shop/web/b"} {
-			if got := o.Jeton(typed("token " + line + " --expires " + day(10))...); !regexp.MustCompile(`can outlive .* each secret lasts 2\d\d\.\d hours`).MatchString(got.Stderr) {
-				t.Errorf("%s: %+v", line, got)
-			}
-		}
 	})
 }
 

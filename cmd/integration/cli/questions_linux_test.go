@@ -119,10 +119,11 @@ func TestAnotherAccountsTokenIsNotOverwrittenSilently(t *testing.T) {
 				tokens := w.Must("token", "list", "-o", "json")
 				before, _ := os.ReadFile(file)
 				replies(w, "n", exit.Failed, line, file)
+				w.Prints(w.Do(line, file), exit.Failed, "has the token shop/web/", "--yes")
 				if after, _ := os.ReadFile(file); !bytes.Equal(before, after) || tokens != w.Must("token", "list", "-o", "json") {
 					t.Errorf("%s was declined, but changed the file or the tokens", line)
 				}
-				w.Prints(w.Do(line, file), exit.OK, "has the token shop/web/")
+				w.Prints(w.Do(line, file, "--yes"), exit.OK, "shop/api/")
 				replies(w, "n", exit.OK, line, file) // the same account, so there is no question
 			}
 		}
@@ -136,12 +137,15 @@ func TestOnlyTheAccountsOwnTokenIsOverwrittenSilently(t *testing.T) {
 		w := commandtest.NewOperator(t).WithAccounts("shop/web", "shop/api")
 		const key = "sk_old_4f9a1c0b7d2e83a65b"
 		w.Must("token", "import", testkit.TempFile(t, "account,name,value\nshop/web,old,"+key))
-		for _, c := range [][2]string{{"shop/api", key}, {"shop/web", "my\nnotes"}, {"shop/web", strings.Repeat("x", 2*cli.MaxSecretFile)}} {
+		for _, c := range [][2]string{{"shop/api", key}, {"shop/web", key}, {"shop/web", `{"token":{"value":"` + w.Tokens["shop/web"] + `"}}`}, {"shop/web", "my\nnotes"}, {"shop/web", strings.Repeat("x", 2*cli.MaxSecretFile)}} {
 			line, file := "token create "+c[0]+" --output-file", testkit.TempFile(t, c[1])
 			replies(w, "n", exit.Failed, line, file)
-			w.Prints(w.Do(line, file), exit.OK, "overwrites")
+			w.Prints(w.Do(line, file), exit.Failed, "overwrites", "--yes")
+			if testkit.ReadFile(t, file) != c[1] {
+				t.Errorf("%s was refused, but changed the file", line)
+			}
 		}
-		for _, own := range []string{"", "\n", key + "\n", w.Tokens["shop/web"]} {
+		for _, own := range []string{"", "\n", w.Tokens["shop/web"]} {
 			if got := w.Do("token rotate shop/web/t --output-file", testkit.TempFile(t, own)); got.Code != exit.OK || strings.Contains(got.Stderr, "overwrites") {
 				t.Errorf("%q: %+v", own, got)
 			}

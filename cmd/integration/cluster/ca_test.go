@@ -61,7 +61,7 @@ func TestCARotateWaitsAndPrintsItsProgress(t *testing.T) {
 			caAt("idle", "old"), caAt("idle", "old"), // from a node that does not know of the rotation yet
 			caAt("trusting", "old", "does not answer: start it"), caAt("trusting", "old", "does not answer: start it"),
 			caAt("renewing", "new"), caAt("idle", "new"),
-		})
+		}, "--yes")
 		o.Expect(t, exit.OK, "the cluster's CA is now new; give clients and gateways its certificate, from `jeton ca cert`, and reload the gateways\n", ""+
 			"waiting until every node trusts the next CA\n  node1 does not answer: start it\nwaiting until every node has a certificate from the new CA\n")
 		if len(asked) != 1 || asked[0] != "" {

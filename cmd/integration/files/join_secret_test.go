@@ -33,9 +33,25 @@ func TestAJoinSecretIsCreatedOnceAndNotPrinted(t *testing.T) {
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm()&0o007 != 0 {
 		t.Errorf("strangers can read it: %v %v", info.Mode(), err)
 	}
-	commandtest.Jeton(t, nil, "", "join-secret", path).Expect(t, exit.OK, "", "")
+	commandtest.Jeton(t, nil, "", "join-secret", path).Expect(t, exit.OK, "", "which was kept; to replace it, add --replace")
 	if joinSecretIn(t, path) != made {
 		t.Error("the second start has another secret")
+	}
+}
+
+func TestAStolenOrWeakJoinSecretIsReplacedOnRequest(t *testing.T) {
+	for _, previous := range []string{strings.Repeat("s", minJoinSecret), "changeme"} {
+		path := testkit.TempFile(t, previous)
+		if err := os.Chmod(path, 0o640); err != nil {
+			t.Fatal(err)
+		}
+		commandtest.Jeton(t, nil, "", "join-secret", path, "--replace").Expect(t, exit.OK, "", "")
+		if made := joinSecretIn(t, path); made == previous || len(made) < minJoinSecret {
+			t.Errorf("%s was not replaced", previous)
+		}
+		if info, err := os.Stat(path); err != nil || info.Mode() != 0o640 {
+			t.Errorf("the node may be unable to read it: %v, %v", info, err)
+		}
 	}
 }
 
@@ -46,7 +62,9 @@ func TestConcurrentJoinSecretCommandsAgree(t *testing.T) {
 	var all sync.WaitGroup
 	for i := range seen {
 		all.Go(func() {
-			commandtest.Jeton(t, nil, "", "join-secret", path).Expect(t, exit.OK, "", "")
+			if got := commandtest.Jeton(t, nil, "", "join-secret", path); got.Code != exit.OK {
+				t.Errorf("%+v", got)
+			}
 			data, _ := os.ReadFile(path)
 			seen[i] = string(data)
 		})
@@ -65,7 +83,7 @@ func TestATooShortJoinSecretIsReportedAndKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := commandtest.Jeton(t, nil, "", "join-secret", path)
-	got.Expect(t, exit.Failed, "", "already exists with 8 characters, but a join secret needs at least 32: delete the file")
+	got.Expect(t, exit.Failed, "", "already exists with 8 characters, but a join secret needs at least 32: add --replace")
 	if strings.Contains(got.Stderr, "changeme") || joinSecretIn(t, path) != "changeme" {
 		t.Errorf("the secret was shown or changed: %s", got.Stderr)
 	}
@@ -85,6 +103,6 @@ func TestAJoinSecretIsAcceptedHoweverItIsSaved(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "secret")
 	for _, save := range testkit.WaysToSave() {
 		testkit.WriteFile(t, secret, save(strings.Repeat("s", minJoinSecret)+"\n"))
-		commandtest.Jeton(t, nil, "", "join-secret", secret).Expect(t, exit.OK, "", "")
+		commandtest.Jeton(t, nil, "", "join-secret", secret).Expect(t, exit.OK, "", "was kept")
 	}
 }

@@ -213,9 +213,9 @@ func (f *farm) await(what string, condition func() bool) {
 
 func (f *farm) rotateCA() {
 	f.Must("ca", "rotate", "--prepare")
-	f.refuses("lack the next CA", "ca", "rotate", "--if-ready")
+	f.refuses("lack the next CA", "ca", "rotate")
 	f.distribute(nil)
-	f.await("everybody to be ready", func() bool { return f.Jeton("ca", "rotate", "--if-ready").Code == 0 })
+	f.await("everybody to be ready", func() bool { return f.Jeton("ca", "rotate").Code == 0 })
 	f.distribute(nil)
 }
 

@@ -170,7 +170,7 @@ func (e *estate) checkReadiness(distributed bool) {
 			e.fail("truthful: %s has the next CA: %t, but these are said to lack it: %+v", g.name, distributed, lacking)
 		}
 	}
-	if !distributed && len(lacking) > 0 && e.command("", "ca", "rotate", "--if-ready").ok {
+	if !distributed && len(lacking) > 0 && e.command("", "ca", "rotate").ok {
 		e.fail("truthful: the CA was rotated although these lack the next one: %+v", lacking)
 	}
 }

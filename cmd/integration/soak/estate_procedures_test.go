@@ -62,7 +62,7 @@ func (e *estate) rotateCA() {
 	e.distributeCA([]byte(e.operate("ca", "cert").out))
 	e.pass(70 * time.Second) // enrolled machines look for a new CA every minute
 	e.checkReadiness(true)
-	e.operate("ca", "rotate")
+	e.operate("ca", "rotate", "--yes") // after a restart, the fleet's list may be incomplete
 	e.distributeCA([]byte(e.operate("ca", "cert").out))
 	for _, f := range e.tokenFiles() {
 		if f.enrolled && f.unattended() { // it has missed the new CA

@@ -26,7 +26,7 @@ func inviteMachine(r *run) {
 	if rotates {
 		o.Grace = pick(r, r.scale.grace...)
 		c.about, c.reduces, c.effect = spec.Subject{Account: name.Account}, true, func(s *spec.State) bool { return s.RotateToken(name, id, o, now) }
-		args = []string{"token", "rotate", name.Account + "/" + name.Name, "--grace", flagOf(o.Grace)}
+		args = []string{"token", "rotate", name.Account + "/" + name.Name, "--yes", "--grace", flagOf(o.Grace)}
 	}
 	got := r.jeton(c, append(append(args, "--enroll", "--enroll-within", flagOf(o.EnrollWithin)), flagsOf(o)...)...)
 	if !got.ok {

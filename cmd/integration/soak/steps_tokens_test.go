@@ -108,7 +108,7 @@ func (r *run) rotateToken(name spec.Name, o spec.TokenOptions) {
 	id, now := r.newID(), r.now()
 	got := r.jeton(change{by: r.owner(name.Account), about: spec.Subject{Account: name.Account}, reduces: true, effect: func(s *spec.State) bool {
 		return s.RotateToken(name, id, o, now)
-	}}, append([]string{"token", "rotate", name.Account + "/" + name.Name, "--grace", flagOf(o.Grace)}, flagsOf(o)...)...)
+	}}, append([]string{"token", "rotate", name.Account + "/" + name.Name, "--yes", "--grace", flagOf(o.Grace)}, flagsOf(o)...)...)
 	if got.ok {
 		r.hand(spec.Secret{ID: id}, got.out, "token "+name.Account+"/"+name.Name)
 	}

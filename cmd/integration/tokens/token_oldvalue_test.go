@@ -45,9 +45,9 @@ func TestAnOldValueInUseIsWarnedAbout(t *testing.T) {
 			}
 		}
 
-		got := o.Jeton("token", "rotate", "shop/api/t0")
+		got := o.Jeton("token", "rotate", "shop/api/t0", "--yes")
 		if got.Code != exit.OK || strings.Contains(got.Stderr, "the previous secret works") || !strings.Contains(got.Stderr, "warning: the secret that is now revoked was last used") {
-			t.Errorf("a second rotation in a script: %+v", got)
+			t.Errorf("a confirmed second rotation: %+v", got)
 		}
 		if got = o.Jeton("token", "rotate", "shop/api/t0"); strings.Contains(got.Stderr, "warning") || !strings.Contains(got.Stderr, "is now revoked") {
 			t.Errorf("a rotation that revokes an unused value: %+v", got)

@@ -33,10 +33,10 @@ func TestAnOutputFileIsReplacedOnlyByANewValue(t *testing.T) {
 	if err := os.WriteFile(file, []byte("the old value\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	a.Run(t, "token", "create", "elastic/fleet-server/t", "--output-file", file).Expect(t, exit.Failed, "", "jeton: token elastic/fleet-server/t already exists")
+	a.Run(t, "token", "create", "elastic/fleet-server/t", "--yes", "--output-file", file).Expect(t, exit.Failed, "", "jeton: token elastic/fleet-server/t already exists")
 	expectOnlyFile(t, file, "the old value\n")
 
-	a.Run(t, "token", "rotate", "elastic/fleet-server/t", "--expires", "90d", "--output-file", file).Expect(t, exit.OK, "", "rotated elastic/fleet-server/t\n")
+	a.Run(t, "token", "rotate", "elastic/fleet-server/t", "--expires", "90d", "--yes", "--output-file", file).Expect(t, exit.OK, "", "rotated elastic/fleet-server/t\n")
 	expectOnlyFile(t, file, "AAEAAWVs+/x\n")
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 && runtime.GOOS != "windows" {
 		t.Errorf("%v, %v", info, err)

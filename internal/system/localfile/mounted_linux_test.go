@@ -59,6 +59,15 @@ func TestAFileThatIsAMountPointIsWritten(t *testing.T) {
 	}
 }
 
+func TestAMountPointIsRefusedBeforeItsSecretExists(t *testing.T) {
+	path := oldFile(t, 0o600)
+	mount(t, path)
+	if _, err := localfile.Reserve(path, true); err == nil || !strings.Contains(err.Error(), "mount its directory") {
+		t.Error(err)
+	}
+	expectAlone(t, path)
+}
+
 func TestAFileThatCannotBeWrittenIsNamed(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "users")

@@ -16,18 +16,16 @@ const reservedSize = 4 << 10
 // Reserved is a file that is ready for a secret that does not exist yet. What can fail has mostly
 // been done, so that a secret that is shown only once is not created in vain.
 type Reserved struct {
-	// Narrows says that the file's group or others can read it now, and cannot after Commit.
-	Narrows bool
-
 	temporary *os.File
 	target    string
 	keep      bool // the temporary file was renamed, or is the only one with the secret
 }
 
-// Reserve prepares to replace or create the file, with mode 0600. An existing file keeps its owner, its
-// label and the users and groups that its ACL names, so that its program can still read it, and a symbolic
-// link stays. Unlike Write, it never writes in place. The caller must call Release.
-func Reserve(path string) (*Reserved, error) {
+// Reserve prepares to replace the file, or to create it with mode 0600. An existing file keeps its access rights as
+// with WriteLike, so that its program can still read it, and a symbolic link stays. But a file that everybody can
+// read gets mode 0600 unless it already has a secret, because that mode is only the default of most programs.
+// Unlike Write, Reserve never writes in place. The caller must call Release.
+func Reserve(path string, hasSecret bool) (*Reserved, error) {
 	existing, err := os.Stat(path)
 	switch {
 	case err == nil && existing.IsDir():
@@ -50,7 +48,7 @@ func Reserve(path string) (*Reserved, error) {
 	}
 	r := &Reserved{temporary: f, target: target}
 	if _, err = f.Write(make([]byte, reservedSize)); err == nil && existing != nil {
-		err = r.keepRights(existing)
+		err = r.keepRights(existing, hasSecret)
 	}
 	if err != nil {
 		r.Release()
@@ -59,16 +57,17 @@ func Reserve(path string) (*Reserved, error) {
 	return r, nil
 }
 
-func (r *Reserved) keepRights(existing fs.FileInfo) error {
+func (r *Reserved) keepRights(existing fs.FileInfo, hasSecret bool) error {
+	if err := checkPinned(r.target, r.temporary.Name()+".tmp"); err != nil {
+		return err
+	}
+	if hasSecret || existing.Mode()&0o004 == 0 {
+		return makeLike(r.temporary, r.target)
+	}
 	if err := keepOwner(r.temporary, existing); err != nil {
 		return err
 	}
-	if err := setRights(r.temporary, r.target, 0o600); err != nil {
-		return err
-	}
-	now, err := r.temporary.Stat()
-	r.Narrows = err == nil && modeOf(r.target, existing)&^modeOf(r.temporary.Name(), now)&0o044 != 0
-	return err
+	return setRights(r.temporary, r.target, 0o600)
 }
 
 // cause returns the error without the name of a file, which may be a temporary one.

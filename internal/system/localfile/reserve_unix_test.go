@@ -19,7 +19,7 @@ func TestAReservedFileIsWrittenBehindItsLinkAndMadePrivate(t *testing.T) {
 	if err := os.Symlink("token", link); err != nil {
 		t.Fatal(err)
 	}
-	r, err := localfile.Reserve(link)
+	r, err := localfile.Reserve(link, false)
 	if err != nil {
 		t.Fatal(err)
 	}

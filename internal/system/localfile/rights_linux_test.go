@@ -45,7 +45,7 @@ func eachWayToReplace(t *testing.T, story func(t *testing.T, replace func(path s
 		"a renewal": func(path string) error { return localfile.WriteLike(path, path, []byte("new")) },
 		"an edit":   func(path string) error { _, err := localfile.WriteShared(path, []byte("new")); return err },
 		"a rotation": func(path string) error {
-			r, err := localfile.Reserve(path)
+			r, err := localfile.Reserve(path, true)
 			if err == nil {
 				defer r.Release()
 				_, err = r.Commit([]byte("new"))
@@ -75,6 +75,20 @@ func TestAProgramKeepsTheAccessThatAnACLGivesIt(t *testing.T) {
 	})
 }
 
+func TestAReplacedFileKeepsItsGroupAndMode(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can act as several accounts")
+	}
+	eachWayToReplace(t, func(t *testing.T, replace func(string)) {
+		path, want := oldFile(t, 0o640), access{server, group, 0o640}
+		grant(t, path, want)
+		replace(path)
+		if got := accessOf(t, path); got != want {
+			t.Errorf("the file has %+v, want %+v", got, want)
+		}
+	})
+}
+
 func TestAReplacedFileDoesNotInheritAnACLThatItLacked(t *testing.T) {
 	eachWayToReplace(t, func(t *testing.T, replace func(string)) {
 		path := oldFile(t, 0o640)
@@ -95,10 +109,10 @@ func TestTheFilesBesideATokenGetItsACL(t *testing.T) {
 	expectACL(t, path+".next", programOnly)
 }
 
-func TestANewSecretIsOnlyForTheOwnerAndThoseThatTheACLNames(t *testing.T) {
+func TestAFirstSecretIsOnlyForTheOwnerAndThoseThatTheACLNames(t *testing.T) {
 	path := oldFile(t, 0o644)
 	setfacl(t, "-m", "u:54321:r", path)
-	r, err := localfile.Reserve(path)
+	r, err := localfile.Reserve(path, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,9 +120,7 @@ func TestANewSecretIsOnlyForTheOwnerAndThoseThatTheACLNames(t *testing.T) {
 	if _, err := r.Commit([]byte("new")); err != nil {
 		t.Fatal(err)
 	}
-	if expectACL(t, path, programOnly); !r.Narrows {
-		t.Error("nothing says that the group and others have lost access")
-	}
+	expectACL(t, path, programOnly)
 }
 
 // label gives a file an SELinux label. Without SELinux, only root can.

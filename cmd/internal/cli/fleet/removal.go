@@ -55,10 +55,10 @@ func ConfirmRemoval(ctx context.Context, p *cli.Program, c *cli.Client, name str
 	for _, reason := range reasons {
 		p.Notef("The removal may cut off guards or proxies that the cluster does not list: %s.", cli.Visible(reason))
 	}
-	if len(stranded)+len(reasons) == 0 || yes || !cli.IsTerminalIn(p.Stdin) || !cli.IsTerminal(p.Stderr) {
+	if len(stranded)+len(reasons) == 0 || yes {
 		return nil
 	}
-	return p.Confirm("Remove "+cli.Visible(leaving.Name)+" anyway?", "try again once every guard and proxy has a remaining member's address, or skip the question with --yes")
+	return p.ConfirmAtTerminal("Remove "+cli.Visible(leaving.Name)+" anyway?", "try again once every guard and proxy has a remaining member's address, or skip the question with --yes")
 }
 
 // WarnUnchecked says why a removal goes ahead without a look at the fleet, and gives AuditAdvice. It is silent if

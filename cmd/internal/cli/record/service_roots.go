@@ -103,8 +103,8 @@ func (g *group) rotateRoot(ctx context.Context, c *cli.Client, output *cli.Choic
 }
 
 func (g *group) confirmRotation(question string) error {
-	if g.yes || !cli.IsTerminalIn(g.p.Stdin) || !cli.IsTerminal(g.p.Stderr) {
+	if g.yes {
 		return nil
 	}
-	return g.p.Confirm(question, "skip the question with --yes")
+	return g.p.ConfirmAtTerminal(question, "skip the question with --yes")
 }

@@ -18,22 +18,24 @@ import (
 const minJoinSecret = 32
 
 func JoinSecretCommand(p *cli.Program) *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:   "join-secret FILE",
 		Short: "Create a file with the secret that lets nodes join",
 		Long: `Write a random secret to FILE, unless the file already contains one. So the command
-can run before every start. It prints nothing.
+can run before every start. It never prints the secret.
 
 Give the same file to all nodes, as cluster.join_secret_file. Anyone who has it can
-make a machine a member of the cluster.`,
+make a machine a member of the cluster. After a theft, write a new secret with --replace.`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(_ *cobra.Command, args []string) error { return createJoinSecret(p, args[0]) },
 	}
+	replace := cmd.Flags().Bool("replace", false, "replace the file's secret; then copy the file to every node, and restart the nodes one by one")
+	cmd.RunE = func(_ *cobra.Command, args []string) error { return createJoinSecret(p, args[0], *replace) }
+	return cmd
 }
 
 // createJoinSecret creates the file under a lock, so that two calls at once do not replace
 // each other's secret.
-func createJoinSecret(p *cli.Program, path string) error {
+func createJoinSecret(p *cli.Program, path string, replace bool) error {
 	if err := cli.CheckParentDir(path); err != nil {
 		return err
 	}
@@ -50,8 +52,12 @@ func createJoinSecret(p *cli.Program, path string) error {
 	if err != nil {
 		return err
 	}
-	if len(data) > 0 { // an empty file may have been created to be mounted
-		return checkJoinSecret(path, data)
+	if len(data) > 0 && !replace { // an empty file may have been created to be mounted
+		if err := checkJoinSecret(path, data); err != nil {
+			return err
+		}
+		p.Notef("%s already has a join secret, which was kept; to replace it, add --replace", path)
+		return nil
 	}
 	warnings, err = localfile.WriteShared(path, []byte(newJoinSecret().Reveal()+"\n"))
 	p.Warn(warnings)
@@ -69,7 +75,7 @@ func checkJoinSecret(path string, data []byte) error {
 		return fmt.Errorf("%s already exists, but %s: save it as UTF-8", path, localfile.Doubt(secret))
 	}
 	if n := utf8.RuneCountInString(strings.TrimSpace(secret)); n < minJoinSecret {
-		return fmt.Errorf("%s already exists with %d characters, but a join secret needs at least %d: delete the file if no cluster uses it, then run this again", path, n, minJoinSecret)
+		return fmt.Errorf("%s already exists with %d characters, but a join secret needs at least %d: add --replace if no cluster uses it", path, n, minJoinSecret)
 	}
 	return nil
 }

@@ -50,15 +50,18 @@ With --enroll, nobody sees the secret. The command prints a string for 'jeton en
 one machine makes the secret itself.`,
 		Args: cobra.MatchAll(cobra.RangeArgs(1, 2), cli.AccountArg),
 	}
-	cmd.Flags().Var(&expires, "expires", "`duration` until the token expires, such as 12h or 90d, or a date (default never, or the cluster's service_token.max_lifetime)")
+	cmd.Flags().Var(&expires, "expires", "`duration` until the token expires, such as 12h or 90d, or a date unless the token is renewable (default never, or the cluster's service_token.max_lifetime)")
 	renewable := cmd.Flags().Bool("renewable", false, "let the token replace itself with 'jeton token renew'; it must expire")
 	roles := cli.RoleFlag(cmd.Flags(), "token")
-	yes := cmd.Flags().BoolP("yes", "y", false, "do not ask before --output-file overwrites anything but this account's token")
+	yes := cmd.Flags().BoolP("yes", "y", false, "let --output-file overwrite something other than this account's token")
 	enroll, output := registerEnroll(cmd.Flags()), tokenOutputFlags(cmd.Flags())
 	cmd.RunE = p.WithClient(f, output.reserving(p, yes, func(ctx context.Context, c *cli.Client, args []string) (err error) {
 		o := jetonclient.TokenOptions{Renewable: *renewable}
 		if o.Lifetime, err = lifetime(expires); err != nil {
 			return err
+		}
+		if isDate(expires) && (o.Renewable || enroll.wanted) {
+			return errRenewableDate
 		}
 		if cmd.Flags().Changed("role") {
 			if o.Roles, err = tokenRoles(ctx, p, c, args[0], *roles); err != nil {
@@ -94,13 +97,33 @@ func lifetime(expires cli.APITime) (time.Duration, error) {
 	return expires.Duration(), nil
 }
 
+func isDate(expires cli.APITime) bool {
+	_, err := cli.ParseDate(string(expires))
+	return err == nil
+}
+
+var errRenewableDate = cli.UsageErrorf("a renewable token would still work after the date in --expires: give a duration for each secret, such as 30d; if access must end on that date, use a token that is not renewable")
+
+// checkDate refuses a date in --expires if the token will be renewable after the rotation. renewable is nil if the
+// rotation does not change that.
+func checkDate(ctx context.Context, c *cli.Client, account, name string, renewable *bool) error {
+	if renewable == nil {
+		token, err := readToken(ctx, c, account, name)
+		if err != nil && !cli.IsStatus(err, http.StatusNotFound) { // the rotation explains what is missing
+			return fmt.Errorf("cannot check whether the token is renewable, so give a duration in --expires: %w", err)
+		}
+		renewable = &token.Renewable
+	}
+	if *renewable {
+		return errRenewableDate
+	}
+	return nil
+}
+
 // noteRenewsForever corrects the belief that --expires ends a renewable token.
 func noteRenewsForever(p *cli.Program, expires cli.APITime, token jetonclient.IssuedToken) {
 	if expires == "" || !token.Renewable {
 		return
-	}
-	if _, err := cli.ParseDate(string(expires)); err == nil {
-		p.Notef("warning: the token is renewable, so it can outlive %s, and each secret lasts %.1f hours; revoke it if access must end then, or rotate it with a duration in --expires", expires, expires.Duration().Hours())
 	}
 	p.Notef("note: --expires limits each secret, and the token can renew itself forever; if access must end, give the service's --rule an expiry, such as expires=4h")
 }
@@ -129,9 +152,9 @@ is not shown again.
     jeton token rotate shop/web/host1 --grace 1h
 
 The previous secret works until the end of --grace: replace it everywhere before then. If the
-output is lost, rotate again. That revokes the oldest secret at once; on a terminal, the command
-asks first if that secret is in use. The token keeps its roles. Without --expires it also keeps
-the time at which it expires.
+output is lost, rotate again. That revokes the oldest secret at once. If that secret is in use,
+a terminal is asked, and a script needs --yes or --grace 0. The token keeps its roles. Without
+--expires it also keeps the time at which it expires.
 
 A renewable token stays renewable, and gets its whole lifetime again. Its previous secret never
 renews, and works for at most half of that lifetime. When you make a token renewable, also
@@ -142,9 +165,9 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 		Args: cli.AccountAndNameArgs,
 	}
 	cmd.Flags().Var(&grace, "grace", "`duration` for which the previous secret still works, such as 1h; 0 revokes it at once (default 24h)")
-	cmd.Flags().Var(&expires, "expires", "extend the token: `duration` from now until the new secret expires, such as 90d, or a date")
+	cmd.Flags().Var(&expires, "expires", "extend the token: `duration` from now until the new secret expires, such as 90d, or a date unless the token is renewable")
 	renewable := cmd.Flags().Bool("renewable", false, "let the new secret replace itself with 'jeton token renew'; --renewable=false ends that")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before revoking a previous secret that is in use, or overwriting anything but this account's token")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "revoke a previous secret even if it is in use, and let --output-file overwrite something other than this account's token")
 	enroll, output := registerEnroll(cmd.Flags()), tokenOutputFlags(cmd.Flags())
 	cmd.RunE = p.WithClient(f, output.reserving(p, &yes, func(ctx context.Context, c *cli.Client, args []string) (err error) {
 		o := jetonclient.RotateOptions{Grace: grace.Duration()}
@@ -160,7 +183,15 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 		if o.Lifetime, err = lifetime(expires); err != nil {
 			return err
 		}
-		if !yes {
+		if isDate(expires) {
+			if enroll.wanted {
+				return errRenewableDate
+			}
+			if err := checkDate(ctx, c, args[0], args[1], o.Renewable); err != nil {
+				return err
+			}
+		}
+		if !yes && o.Grace != jetonclient.NoGrace { // --grace 0 is a revocation, which nothing may block
 			if err := confirmRotation(ctx, p, c, args[0], args[1]); err != nil {
 				return err
 			}

@@ -21,12 +21,18 @@ func (t TokenInfo) rotateCommand(c *cli.Client, enroll bool) string {
 
 // findToken returns an index token. If it cannot be read, the result has only its name.
 func findToken(ctx context.Context, c *cli.Client, account, name string) TokenInfo {
+	found, _ := readToken(ctx, c, account, name)
+	return found
+}
+
+// readToken is findToken with the error. A missing token is no error.
+func readToken(ctx context.Context, c *cli.Client, account, name string) (TokenInfo, error) {
 	found := TokenInfo{ServiceAccount: account, Name: name}
-	_, _ = tokensOf(ctx, c, account, account+"/"+name, func(t TokenInfo) error {
+	_, err := tokensOf(ctx, c, account, account+"/"+name, func(t TokenInfo) error {
 		if t.Name == name && t.Type == "index" {
 			found = t
 		}
 		return nil
 	})
-	return found
+	return found, err
 }

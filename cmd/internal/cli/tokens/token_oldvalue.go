@@ -59,16 +59,12 @@ func (l *tokenListing) finish(err error) error {
 	return l.Finish(err)
 }
 
-// confirmRotation asks before a rotation revokes an old value that is in use. Without a terminal
-// it does not ask, because scripts must keep working.
+// confirmRotation stops a rotation that would revoke a previous secret that is in use.
 func confirmRotation(ctx context.Context, p *cli.Program, c *cli.Client, account, name string) error {
-	if !cli.IsTerminalIn(p.Stdin) || !cli.IsTerminal(p.Stderr) {
-		return nil
-	}
 	token := findToken(ctx, c, account, name)
 	if !token.PreviousInUse || token.Enrollment.Awaited {
 		return nil // after an error, the rotation reports the cause or what it has revoked
 	}
-	question := fmt.Sprintf("The previous secret of the last rotation is still in use (last used %s). Rotating again revokes it at once. Continue?", cli.UsedHour(token.PreviousLastUsed))
-	return p.Confirm(question, "skip the question with --yes")
+	mistake := fmt.Sprintf("rotating again revokes the previous secret at once, and that secret is still in use (last used %s)", cli.UsedHour(token.PreviousLastUsed))
+	return p.ConfirmMistake(mistake, "first give its callers the current secret", false)
 }

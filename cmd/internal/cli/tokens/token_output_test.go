@@ -19,7 +19,7 @@ func TestOnlyARotatedValueIsPrintedIfNoFileCanHoldIt(t *testing.T) {
 	} {
 		o := &tokenOutput{format: &cli.Choice{Value: "value"}, path: filepath.Join(t.TempDir(), "ci.token")}
 		var err error
-		if o.file, err = localfile.Reserve(o.path); err != nil {
+		if o.file, err = localfile.Reserve(o.path, false); err != nil {
 			t.Fatal(err)
 		}
 		o.file.Release() // so that writing fails
