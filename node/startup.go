@@ -40,12 +40,19 @@ func (n *Node) startup() (startup, error) {
 		}
 		return startup{"is damaged, and tries to rejoin " + n.clusterOnDisk() + " as a new member", n.rejoinRepaired}, nil
 	}
+	const otherwise = ": start it without that flag to continue, or empty path.data first"
 	switch n.id.Phase {
 	case phaseMember:
 		return startup{"continues as a member of " + n.clusterOnDisk(), n.rejoin}, nil
 	case phaseBootstrapping:
+		if n.opts.JoinToken != "" {
+			return startup{}, errors.New("--join cannot be used, because an earlier start has begun to create a cluster" + otherwise)
+		}
 		return startup{"continues to create the cluster that an earlier start began", n.bootstrap}, nil
 	case phaseJoining:
+		if n.opts.Bootstrap {
+			return startup{}, errors.New("--bootstrap cannot be used, because an earlier start has begun to join a cluster" + otherwise)
+		}
 		return n.resumeJoin()
 	case phaseRemoved:
 		return startup{}, errors.Join(n.id.errRemoved(), n.id.erase()) // the last stop may have been killed
@@ -184,12 +191,7 @@ func (n *Node) clusterName() string {
 
 // logIgnored logs the options that have no effect because path.data is not empty.
 func (n *Node) logIgnored() {
-	const otherwise = "; to do that, stop this node, empty path.data and start it again"
 	switch o := n.opts; {
-	case n.id.Phase == phaseBootstrapping && o.JoinToken != "":
-		n.log.Warn("--join is ignored, because an earlier start has begun to create a cluster"+otherwise, "path.data", n.dataDir())
-	case n.id.Phase == phaseJoining && o.Bootstrap:
-		n.log.Warn("--bootstrap is ignored, because an earlier start has begun to join a cluster"+otherwise, "path.data", n.dataDir())
 	case n.id.Phase == phaseMember && o.JoinToken != "" && n.foreignToken():
 		n.log.Warn("--join is ignored, because this node is a member already: the token is for another cluster, or from before this cluster's CA was replaced. To join another cluster, stop this node, empty path.data and start it again; data that only this cluster has is lost then", "path.data", n.dataDir())
 	case n.id.Phase == phaseMember:

@@ -41,6 +41,9 @@ type supervisor struct {
 // not know a leader yet. A new node has also created or joined its cluster by then, and a
 // damaged one has rejoined it. ctx bounds only the start.
 func Start(ctx context.Context, o Options) (*Node, error) {
+	if err := o.Settings.CheckMistakes(); err != nil {
+		return nil, err
+	}
 	s := &supervisor{opts: o, watched: make(chan struct{}), done: make(chan struct{})}
 	n, err := s.start(ctx)
 	if err != nil {

@@ -84,8 +84,8 @@ func loadSettings(t *testing.T, jetonYML string, environ []string) settings.Sett
 		t.Fatal(err)
 	}
 	s, warnings, err := settings.Load(dir, nil, environ)
-	if err != nil || len(warnings) > 0 {
-		t.Fatal(err, warnings)
+	if err != nil || s.CheckMistakes() != nil || len(warnings) > 0 {
+		t.Fatal(err, s.CheckMistakes(), warnings)
 	}
 	return s
 }

@@ -2,7 +2,10 @@ package settings
 
 import (
 	"fmt"
+	"maps"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -49,62 +52,76 @@ func useClusterSettings(name string) string {
 	return fmt.Sprintf("[%s] is a setting of the whole cluster; remove it here, and run: jeton settings set %s=VALUE", name, name)
 }
 
-// looksLikeSetting reports whether the variable may be meant for this program. That includes
-// the forms that Elasticsearch's images accept: node.name and ES_SETTING_NODE_NAME. meant is
-// the name that this program would accept.
-func looksLikeSetting(name string) (meant string, looks bool) {
-	upper := strings.ToUpper(name)
-	if strings.HasPrefix(upper, variablePrefix) {
-		return upper, true
+// asVariable returns the JETON_… variable that name stands for, or "". That includes the forms that
+// Elasticsearch's images accept: node.name and ES_SETTING_NODE_NAME.
+func asVariable(name string) string {
+	if upper := strings.ToUpper(name); strings.HasPrefix(upper, variablePrefix) {
+		return upper
 	}
 	if setting, ok := strings.CutPrefix(machine.VariableName(name), "ES_SETTING_"); ok {
-		return variablePrefix + strings.ReplaceAll(setting, "__", "_"), true // there __ is an underscore
+		return variablePrefix + strings.ReplaceAll(setting, "__", "_") // there __ is an underscore
 	}
-	if machine.VariableName(name) == "ES_PATH_CONF" {
-		return "JETON_PATH_CONF", true
-	}
-	group, _, dotted := strings.Cut(name, ".")
-	return variableOf(name), dotted && isGroup(group)
-}
-
-// didYouMean names the variable that was most likely meant, if there is one.
-func didYouMean(variable string) string {
-	known := []string{"JETON_PATH_CONF"}
-	for _, name := range allNames() {
-		known = append(known, variableOf(name))
-	}
-	for _, name := range clustersettings.Names() {
-		if variable == variableOf(name) {
-			return " (" + useClusterSettings(name) + ")"
-		}
-	}
-	if nearest := levenshtein.Nearest(variable, known, 2); nearest != "" {
-		return " (did you mean " + nearest + "?)"
+	if group, _, dotted := strings.Cut(name, "."); dotted && isGroup(group) {
+		return variableOf(name)
 	}
 	return ""
 }
 
-// withoutEffect warns about settings that have no effect because of another setting.
-func (all *sources) withoutEffect(s Settings) (warnings []string) {
+// settingMeantBy returns the setting whose variable this one misspells or abbreviates, or "".
+func settingMeantBy(variable string) string {
+	words := func(variable string) string {
+		return strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(variable, variablePrefix), "_", "."))
+	}
+	settings := map[string]string{} // by their words
+	for _, name := range slices.Concat(allNames(), clustersettings.Names(), []string{"path.conf"}) {
+		if providerIn(name) == "" { // JETON_CLIENT_ID is more likely a script's
+			settings[words(variableOf(name))] = name
+		}
+	}
+	candidates := slices.Sorted(maps.Keys(settings))
+	if !strings.Contains(words(variable), ".") { // so is a single word, such as JETON_KEY
+		return settings[levenshtein.Nearest(words(variable), candidates, 2)]
+	}
+	return settings[levenshtein.Meant(words(variable), candidates)]
+}
+
+// protectedVariable matches the groups of settings whose absence shows only after a loss or an incident.
+var protectedVariable = regexp.MustCompile(`(?i)^` + variablePrefix + `(BACKUP|PATH|XPACK)_`)
+
+// checkUnknownVariable refuses a near miss. Other variables pass, because scripts have their own JETON_… names.
+func (all *sources) checkUnknownVariable(name, text string) error {
+	var advice string
+	switch meant := settingMeantBy(asVariable(name)); {
+	case meant == "" && !protectedVariable.MatchString(name):
+		return nil
+	case meant == "":
+		advice = "remove it, or look up the name in docs/reference/settings.md"
+	case all.values[meant] == text: // the node already does what was meant
+		return nil
+	case slices.Contains(clustersettings.Names(), meant):
+		advice = useClusterSettings(meant)
+	default:
+		advice = "did you mean " + variableOf(meant) + "? Rename or remove it"
+	}
+	return fmt.Errorf("environment variable %s is not a setting of a node: %s", name, advice)
+}
+
+// withoutEffect refuses the settings of a feature that is off only because a further setting is missing.
+// They are harmless leftovers if the feature was turned off by name.
+func (all *sources) withoutEffect(s Settings) (mistakes []error) {
 	for _, rule := range []struct {
 		unused   bool
 		settings []string // names, or the beginnings of names
 		because  string
 	}{
-		{!s.HTTPTLS(), []string{"xpack.security.http.ssl.certificate", "xpack.security.http.ssl.key"},
-			"clients are served without TLS: set [xpack.security.http.ssl.enabled] to true"},
-		{s.HTTPSSLCertificate != "" || !s.HTTPTLS(), []string{"http.certificate_names"},
-			"clients do not see the certificate of the cluster's CA"},
-		{!s.TokenService(), []string{"xpack.security.authc.token.timeout"},
-			"the token service is off: set [xpack.security.authc.token.enabled] to true"},
-		{!*s.AuditEnabled, []string{"path.logs", "xpack.security.audit.logfile."},
-			"there is no audit log: set [xpack.security.audit.enabled] to true"},
+		{!s.HTTPTLS() && s.HTTPSSLEnabled == nil, []string{"xpack.security.http.ssl.certificate", "xpack.security.http.ssl.key"},
+			"clients would be served without TLS: set [xpack.security.http.ssl.enabled] to true, or to false if you mean that"},
+		{!*s.AuditEnabled && !all.isSetHere("xpack.security.audit.enabled"), []string{"path.logs", "xpack.security.audit.logfile."},
+			"there would be no audit log: set [xpack.security.audit.enabled] to true, or to false if you mean that"},
 		{s.BackupInterval == 0, []string{"backup."},
-			"this node makes no backups: set [backup.interval], for example to 6h"},
+			"this node would make no backups: set [backup.interval], for example to 6h, or remove them"},
 		{s.KubernetesStatefulSet == "", []string{"kubernetes.ca_config_map"},
-			"this node does not use Kubernetes' API: set [kubernetes.stateful_set]"},
-		{s.HTTPHost != "" && s.TransportHost != "", []string{"network.host"},
-			"[http.host] and [transport.host] are both set"},
+			"this node would not publish the CA: set [kubernetes.stateful_set], or remove them"},
 	} {
 		var set []string
 		for _, name := range allNames() {
@@ -114,22 +131,26 @@ func (all *sources) withoutEffect(s Settings) (warnings []string) {
 			}
 		}
 		if rule.unused && len(set) > 0 {
-			warnings = append(warnings, fmt.Sprintf("settings without effect: %s; %s", strings.Join(set, ", "), rule.because))
+			mistakes = append(mistakes, fmt.Errorf("settings without effect: %s; %s", strings.Join(set, ", "), rule.because))
 		}
 	}
-	return warnings
+	return mistakes
 }
 
-// otherSettingsFiles warns about files in the config directory that look like settings but
-// are not read.
-func otherSettingsFiles(configDir string) (warnings []string) {
-	for _, pattern := range []string{"*.yml", "*.yaml"} {
-		found, _ := filepath.Glob(filepath.Join(configDir, pattern))
-		for _, path := range found {
-			if name := filepath.Base(path); name != FileName && name != "roles.yml" {
-				warnings = append(warnings, fmt.Sprintf("%s is not read: settings are in %s", path, filepath.Join(configDir, FileName)))
-			}
+// misnamedFiles refuses files in the config directory that were meant for the node, but are not read.
+func misnamedFiles(configDir string) (mistakes []error) {
+	exists := func(name string) bool {
+		_, err := os.Stat(filepath.Join(configDir, name))
+		return err == nil
+	}
+	meant := map[string]string{"jeton.yaml": FileName, "jeton.yml.txt": FileName, "roles.yaml": "roles.yml", "roles.yml.txt": "roles.yml"}
+	if !exists(FileName) { // beside jeton.yml, it is left from a migration
+		meant["elasticsearch.yml"] = FileName
+	}
+	for _, name := range slices.Sorted(maps.Keys(meant)) {
+		if exists(name) {
+			mistakes = append(mistakes, fmt.Errorf("%s is not read: rename it to %s, or move it out of the config directory", filepath.Join(configDir, name), meant[name]))
 		}
 	}
-	return warnings
+	return mistakes
 }

@@ -86,6 +86,7 @@ type Settings struct {
 
 	provider        provider
 	http, transport listenAddress
+	mistakes        error
 }
 
 // Load gathers a node's settings, from lowest to highest: the built-in
@@ -138,8 +139,13 @@ func loadAt(configDir string, overrides, environ []string, at hostInfo) (Setting
 	if s.ProductionWithoutTLS() && s.TokenService() {
 		return Settings{}, nil, errTokenServiceNeedsTLS
 	}
-	return s, slices.Concat(read.warnings, read.withoutEffect(s), s.doubtfulSecrets(), otherSettingsFiles(configDir)), nil
+	s.mistakes = errors.Join(slices.Concat(read.mistakes, read.withoutEffect(s), misnamedFiles(configDir))...)
+	return s, append(read.warnings, s.doubtfulSecrets()...), nil
 }
+
+// CheckMistakes returns an error if Load has found near misses, with which a node would not do what was
+// meant. A node refuses to start with them. Load does not fail, because tools must still revoke credentials.
+func (s Settings) CheckMistakes() error { return s.mistakes }
 
 // HTTPTLS reports whether the client port uses TLS: as xpack.security.http.ssl.enabled says,
 // else everywhere but on loopback.

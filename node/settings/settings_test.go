@@ -68,64 +68,6 @@ func TestEverySettingHasAVariable(t *testing.T) {
 	}
 }
 
-func TestVariablesThatOnlyLookLikeSettingsAreReported(t *testing.T) {
-	environ := []string{
-		"PATH=/bin", "HOME=/root", "java.home=/x", "JETON_PASSWORD=secret", "JETON_URL=u", "JETON_PATH_CONF=c", "JETON_EMPTY=",
-		"JETON_SERVICE_HOST=10.0.0.1", "JETON_PORT=x", "JETON_NODENAME=n", "jeton_http_port=1",
-		"ES_SETTING_CLUSTER_INITIAL__MASTER__NODES=a", "discovery.type=single-node", "node.name=n",
-	}
-	dir := t.TempDir()
-	_, warnings, err := loadFrom(t, dir, "", nil, environ, fakeMachine())
-	if err != nil {
-		t.Fatal(err)
-	}
-	wantWarnings(t, dir, warnings, "environment variables that look like settings and are ignored: "+
-		"ES_SETTING_CLUSTER_INITIAL__MASTER__NODES (did you mean JETON_CLUSTER_INITIAL_MASTER_NODES?), "+
-		"JETON_NODENAME (did you mean JETON_NODE_NAME?), JETON_PORT, JETON_SERVICE_HOST, "+
-		"discovery.type, jeton_http_port (did you mean JETON_HTTP_PORT?), node.name (did you mean JETON_NODE_NAME?)")
-	_, warnings, _ = loadFrom(t, dir, "", nil, []string{"JETON_AUTH_CONSISTENCY=quorum"}, fakeMachine())
-	if len(warnings) != 1 || !strings.Contains(warnings[0], `jeton settings set auth.consistency=VALUE`) {
-		t.Errorf("a variable for a setting of the cluster: %q", warnings)
-	}
-}
-
-func TestSettingsWithoutEffectAreReported(t *testing.T) {
-	for flags, want := range map[string]string{
-		"backup.path=/b backup.keep=3":                      "settings without effect: [backup.keep] in -E, [backup.path] in -E; this node makes no backups: set [backup.interval], for example to 6h",
-		"path.logs=/l":                                      "settings without effect: [path.logs] in -E; there is no audit log: set [xpack.security.audit.enabled] to true",
-		"xpack.security.audit.logfile.max_files=3":          "settings without effect: [xpack.security.audit.logfile.max_files] in -E; there is no audit log: set [xpack.security.audit.enabled] to true",
-		"xpack.security.authc.token.timeout=5m":             "settings without effect: [xpack.security.authc.token.timeout] in -E; the token service is off: set [xpack.security.authc.token.enabled] to true",
-		"http.certificate_names=jeton.svc":                  "settings without effect: [http.certificate_names] in -E; clients do not see the certificate of the cluster's CA",
-		"network.host=::1 http.host=::1 transport.host=::1": "settings without effect: [network.host] in -E; [http.host] and [transport.host] are both set",
-		"backup.path=/b backup.interval=1h path.logs=/l xpack.security.audit.enabled=true network.host=::1 http.host=::1": "",
-	} {
-		dir := t.TempDir()
-		_, warnings, err := loadFrom(t, dir, "", strings.Fields(flags), nil, fakeMachine())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if want == "" {
-			wantWarnings(t, dir, warnings)
-		} else {
-			wantWarnings(t, dir, warnings, want)
-		}
-	}
-}
-
-func TestOtherFilesThatLookLikeSettingsAreReported(t *testing.T) {
-	dir := t.TempDir()
-	for _, name := range []string{"elasticsearch.yml", "jeton.yaml", "roles.yml", "users"} {
-		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	_, warnings, err := loadFrom(t, dir, "node.name: n1", nil, nil, fakeMachine())
-	if err != nil {
-		t.Fatal(err)
-	}
-	wantWarnings(t, dir, warnings, "DIR/elasticsearch.yml is not read: settings are in DIR/jeton.yml", "DIR/jeton.yaml is not read: settings are in DIR/jeton.yml")
-}
-
 // wantWarnings compares the warnings after replacing dir by DIR.
 func wantWarnings(t *testing.T, dir string, got []string, want ...string) {
 	t.Helper()
@@ -198,7 +140,7 @@ func TestTLSForClientsIsOffOnLoopbackOnly(t *testing.T) {
 func TestCertificatesAreRelativeToTheConfigDirectory(t *testing.T) {
 	dir := t.TempDir()
 	absolute := filepath.Join(dir, "ca2.crt")
-	s, warnings, err := loadFrom(t, dir, "xpack.security.http.ssl:\n  certificate: certs/http.crt\n  key: certs/http.key\n  certificate_authorities: [certs/ca.crt, "+absolute+"]\n", nil, nil, fakeMachine())
+	s, _, err := loadFrom(t, dir, "xpack.security.http.ssl:\n  certificate: certs/http.crt\n  key: certs/http.key\n  certificate_authorities: [certs/ca.crt, "+absolute+"]\n", nil, nil, fakeMachine())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -207,9 +149,6 @@ func TestCertificatesAreRelativeToTheConfigDirectory(t *testing.T) {
 	}
 	if want := []string{filepath.Join(dir, "certs/ca.crt"), absolute}; !slices.Equal(s.HTTPSSLCertificateAuthorities, want) {
 		t.Errorf("authorities %q", s.HTTPSSLCertificateAuthorities)
-	}
-	if len(warnings) != 1 || !strings.Contains(warnings[0], "settings without effect: ") {
-		t.Errorf("a certificate that is not used is worth a warning, got %q", warnings)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -19,6 +20,7 @@ type sources struct {
 	values   map[string]string // the effective text, by setting
 	origin   map[string]string // where it was set, for errors
 	warnings []string
+	mistakes []error // for Settings.CheckMistakes
 }
 
 // source is one place that settings come from.
@@ -45,8 +47,11 @@ func readSources(configDir string, overrides, environ []string, hostname func() 
 	if err != nil {
 		return nil, err
 	}
-	unknown = slices.DeleteFunc(unknown, func(name string) bool { return used[machine.VariableName(name)] })
-	all.warnings = append(ignoredVariables(unknown), all.warnings...)
+	for _, name := range slices.Sorted(maps.Keys(unknown)) {
+		if !used[machine.VariableName(name)] {
+			all.mistakes = append(all.mistakes, all.checkUnknownVariable(name, unknown[name]))
+		}
+	}
 	return all, nil
 }
 
@@ -84,9 +89,10 @@ func (all *sources) settings(configDir string) (Settings, error) {
 			continue
 		}
 		switch text := all.values[row.name]; {
-		case row.format.duration && timevalue.HasCapitalM(text):
-			return Settings{}, all.invalid(row.name, "it "+timevalue.ErrCapitalM.Error())
 		case row.format.parse(text):
+			if row.format.duration && timevalue.HasCapitalM(text) {
+				all.mistakes = append(all.mistakes, all.invalid(row.name, "it "+timevalue.ErrCapitalM.Error()))
+			}
 		case row.format.secret:
 			return Settings{}, fmt.Errorf("setting [%s] in %s cannot be used: allowed is %s", row.name, all.origin[row.name], row.format.allowed)
 		default:
@@ -164,44 +170,31 @@ func readOverrides(overrides []string) (source, error) {
 const variablePrefix = "JETON_"
 
 // readEnvironment reads JETON_… variables, and returns the unknown ones that look like settings.
-func readEnvironment(environ []string, others ...source) (variables source, unknown []string) {
+func readEnvironment(environ []string, others ...source) (variables source, unknown map[string]string) {
 	settings := map[string]string{} // variable → setting
 	for _, name := range allNames() {
 		settings[variableOf(name)] = name
 	}
-	values := map[string]string{}
+	values, unknown := map[string]string{}, map[string]string{}
 	for _, e := range environ {
 		name, text, _ := strings.Cut(e, "=")
 		text = localfile.Text(text)
 		variable := machine.VariableName(name)
 		switch setting := cmp.Or(providerSettingOf(variable, others), settings[variable]); {
-		case text == "" || reservedVariable(variable):
+		case text == "" || reservedVariable(variable) || serviceLink.MatchString(e):
 		case setting != "":
 			values[setting] = text
-		default:
-			if _, looks := looksLikeSetting(name); looks {
-				unknown = append(unknown, name)
-			}
+		case asVariable(name) != "":
+			unknown[name] = text
 		}
 	}
 	origin := func(setting string) string { return "environment variable " + variableOf(setting) }
 	return source{values, origin}, unknown
 }
 
-// ignoredVariables warns about unknown variables. They are not an error, because orchestrators
-// inject such variables.
-func ignoredVariables(names []string) (warnings []string) {
-	if len(names) == 0 {
-		return nil
-	}
-	var ignored []string
-	for _, name := range names {
-		meant, _ := looksLikeSetting(name)
-		ignored = append(ignored, name+didYouMean(meant))
-	}
-	slices.Sort(ignored)
-	return []string{"environment variables that look like settings and are ignored: " + strings.Join(ignored, ", ")}
-}
+// serviceLink matches the variables that Kubernetes gives a pod for each Service. Those of a Service
+// called jeton-http even include JETON_HTTP_PORT.
+var serviceLink = regexp.MustCompile(`^\w+_(SERVICE_(HOST|PORT\w*)=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP)\w*=)`)
 
 // variableOf returns the environment variable that sets a setting.
 func variableOf(setting string) string {
@@ -211,7 +204,7 @@ func variableOf(setting string) string {
 // reservedVariable reports whether a variable belongs to the client commands.
 func reservedVariable(name string) bool {
 	switch name {
-	case "JETON_URL", "JETON_USER", "JETON_PASSWORD", "JETON_TOKEN", "JETON_CACERT", "JETON_PATH_CONF", "JETON_JWT", "JETON_JWT_FILE", "JETON_LOGIN_DIR":
+	case "JETON_URL", "JETON_USER", "JETON_PASSWORD", "JETON_TOKEN", "JETON_CACERT", "JETON_PATH_CONF", "JETON_JWT", "JETON_JWT_FILE", "JETON_LOGIN_DIR", "JETON_ALLOW_PLAIN_HTTP":
 		return true
 	}
 	return false

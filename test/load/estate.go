@@ -39,8 +39,11 @@ func newEstate(program, dir string, settings ...string) (*estate, error) {
 	e.program = program
 	for _, p := range e.nodes {
 		p.url = strings.Replace(p.url, "http:", "https:", 1)
-		for _, setting := range append(settings, "xpack.security.http.ssl.enabled=true", "path.logs="+p.data+"-logs") {
+		for _, setting := range append(settings, "xpack.security.http.ssl.enabled=true") {
 			p.args = append(p.args, "-E", setting)
+		}
+		if slices.Contains(settings, "xpack.security.audit.enabled=true") {
+			p.args = append(p.args, "-E", "path.logs="+p.data+"-logs")
 		}
 	}
 	return e, os.MkdirAll(dir, 0o700)

@@ -91,11 +91,18 @@ func TestAToolWarnsOfAnESHomeWithoutJetonsSettings(t *testing.T) {
 	commandtest.Jeton(t, env, "", "service-tokens", "list").Expect(t, exit.IO, "", config)
 }
 
-func TestTheToolsWarnOfADirectoryOneLevelTooHigh(t *testing.T) {
+func TestTheToolsRefuseADirectoryOneLevelTooHigh(t *testing.T) {
 	_, config := newESHome(t)
 	at, tooHigh := commandtest.NewTerminal(t), " --config "+filepath.Dir(config)
-	for _, line := range []string{"service-tokens create elastic/kibana a " + cheap, "service-tokens list", "users useradd ann -p anns-password"} {
-		at.Succeeds(line+tooHigh, "WARNING", "--config "+config)
-	}
+	at.Exits(exit.IO, "service-tokens create elastic/kibana a "+cheap+tooHigh, "--config "+config)
+	at.Exits(exit.IO, "service-tokens list"+tooHigh, "--config "+config)
+	at.Exits(exit.Config, "users useradd ann -p anns-password"+tooHigh, "--config "+config)
 	at.Exits(exit.Failed, "reset-password -u elastic --url "+newResetNode(t, accepted).URL+tooHigh, "WARNING", "--config "+config)
+
+	// A node without a jeton.yml may read that directory after all, so its tokens can be revoked.
+	at.Succeeds("service-tokens create elastic/kibana a " + cheap + " --config " + config)
+	if err := os.Rename(filepath.Join(config, "service_tokens"), filepath.Join(filepath.Dir(config), "service_tokens")); err != nil {
+		t.Fatal(err)
+	}
+	at.Succeeds("service-tokens delete elastic/kibana a"+tooHigh, "WARNING", "--config "+config)
 }

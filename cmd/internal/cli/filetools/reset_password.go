@@ -54,7 +54,11 @@ Without --config and JETON_PATH_CONF, ES_PATH_CONF names the config directory. T
 last place that the command tries is $ES_HOME/config.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if warnings := findToolConfig(p, cmd, o.local.Config); !o.silent {
+			warnings, err := findToolConfig(p, cmd, o.local.Config)
+			if err != nil { // no reason to keep a leaked password, because the data directory may still work
+				warnings = []string{err.Error()}
+			}
+			if !o.silent {
 				p.Warn(warnings)
 			}
 			return resetPassword(cmd.Context(), p, o)

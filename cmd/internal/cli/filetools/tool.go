@@ -29,9 +29,9 @@ const packageConfigDir = "/etc/jeton"
 // start to edit the files of an Elasticsearch on the same machine. For the same reason,
 // $ES_HOME/config comes last, with a warning unless it has Jeton's settings. It replaces
 // only a ./config that has none of Jeton's files.
-func findToolConfig(p *cli.Program, cmd *cobra.Command, c cli.ConfigFlags) (warnings []string) {
+func findToolConfig(p *cli.Program, cmd *cobra.Command, c cli.ConfigFlags) (warnings []string, err error) {
 	if p.IsConfigDirNamed(c) {
-		return wrongDirWarnings(p.ConfigDir(c))
+		return checkDir(p.ConfigDir(c))
 	}
 	byToolName := strings.HasPrefix(cmd.Root().Name(), "elasticsearch-")
 	local := p.ConfigDir(c)
@@ -46,12 +46,12 @@ func findToolConfig(p *cli.Program, cmd *cobra.Command, c cli.ConfigFlags) (warn
 		dir = p.ESHomeConfigDir()
 		p.Environ = append(slices.Clip(p.Environ), "JETON_PATH_CONF="+dir)
 		if cli.Exists(dir) && !cli.Exists(filepath.Join(dir, settings.FileName)) {
-			return []string{"using " + dir + " from ES_HOME, which has no " + settings.FileName + "; if your node reads a different directory, name it with --config"}
+			return []string{"using " + dir + " from ES_HOME, which has no " + settings.FileName + "; if your node reads a different directory, name it with --config"}, nil
 		}
 	case hasLocal:
-		return wrongDirWarnings(local, dir, p.ESHomeConfigDir())
+		return checkDir(local, dir, p.ESHomeConfigDir())
 	}
-	return wrongDirWarnings(p.ConfigDir(c))
+	return checkDir(p.ConfigDir(c))
 }
 
 func hasJetonFiles(dir string) bool {
@@ -61,12 +61,13 @@ func hasJetonFiles(dir string) bool {
 	})
 }
 
-// wrongDirWarnings warns if dir has no settings, and a subdirectory or an alternative looks like a node's config
+// checkDir refuses dir if it has no settings, and a subdirectory or an alternative looks like a node's config
 // directory. Missing settings alone prove nothing, because a node can take them from its environment.
-func wrongDirWarnings(dir string, alternatives ...string) []string {
+// If dir has credentials, checkDir only warns, because they must stay revocable.
+func checkDir(dir string, alternatives ...string) (warnings []string, err error) {
 	hasSettings := func(dir string) bool { return dir != "" && cli.Exists(filepath.Join(dir, settings.FileName)) }
 	if hasSettings(dir) {
-		return nil
+		return nil, nil
 	}
 	entries, _ := os.ReadDir(dir) // the command reports a directory that it cannot use
 	for _, entry := range entries {
@@ -76,9 +77,13 @@ func wrongDirWarnings(dir string, alternatives ...string) []string {
 	if i := slices.IndexFunc(alternatives, hasSettings); i >= 0 {
 		likely = alternatives[i]
 	} else if cli.CheckConfigDir(likely) != nil {
-		return nil
+		return nil, nil
 	}
-	return []string{"using " + dir + ", which has no " + settings.FileName + ", so your node may not read it; did you mean --config " + shell.Quote(likely) + "?"}
+	doubt := fmt.Sprintf("%s has no %s, so your node may not read it; did you mean --config %s?", dir, settings.FileName, shell.Quote(likely))
+	if hasJetonFiles(dir) {
+		return []string{doubt}, nil
+	}
+	return nil, fmt.Errorf("%s If not, create an empty %s there", doubt, settings.FileName)
 }
 
 // localTool is a command that edits files in a config directory. Its texts and exit codes
@@ -115,12 +120,16 @@ func (t *localTool) prepare(cmd *cobra.Command, noDir int) (dir string, s settin
 	if t.silent && t.verbose {
 		return "", s, toolUsageError(cmd, "Options -s and -v exclude each other")
 	}
-	t.warn(findToolConfig(t.Program, cmd, t.config))
+	warnings, err := findToolConfig(t.Program, cmd, t.config)
+	if err != nil {
+		return "", s, &cli.ToolError{Code: noDir, Message: err.Error()}
+	}
+	t.warn(warnings)
 	dir = t.ConfigDir(t.config)
 	if err := cli.CheckConfigDir(dir); err != nil {
 		return "", s, &cli.ToolError{Code: noDir, Message: fmt.Sprintf("The config directory cannot be used, name it with --config: %v", err)}
 	}
-	s, warnings, err := settings.Read(dir, t.config.Settings, t.Environ)
+	s, warnings, err = settings.Read(dir, t.config.Settings, t.Environ)
 	if err != nil {
 		return "", s, &cli.ToolError{Code: exitConfig, Message: err.Error()}
 	}

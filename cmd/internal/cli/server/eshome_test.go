@@ -20,7 +20,7 @@ func TestANodeSaysThatItDoesNotReadESHome(t *testing.T) {
 		p := &cli.Program{Stdout: io.Discard, Stderr: &log, Environ: []string{"ES_HOME=" + home}}
 		o, err := nodeOptions(p, startOptions{config: cli.ConfigFlags{Dir: named}})
 		p.CloseLog()
-		if warned := strings.Contains(log.String(), "from ES_HOME is not read"); err != nil || o.ConfigDir != wantDir || warned != wantWarning {
+		if warned := strings.Contains(log.String(), "or ES_HOME is not read"); err != nil || o.ConfigDir != wantDir || warned != wantWarning {
 			t.Errorf("the node reads %q (%v) and logs %q; want %q, and a warning: %t", o.ConfigDir, err, log.String(), wantDir, wantWarning)
 		}
 	}

@@ -2,6 +2,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/internal/memory"
 	"jeton/internal/system/localfile"
+	"jeton/internal/text/shell"
 	"jeton/node"
 	"jeton/node/settings"
 )
@@ -93,8 +95,11 @@ func nodeOptions(p *cli.Program, o startOptions) (node.Options, error) {
 	if err != nil {
 		return node.Options{}, localfile.ExplainOwner(err, configDir)
 	}
+	if err := checkUnreadSettings(p, o.config, s); err != nil {
+		return node.Options{}, err
+	}
 	logger := p.ServerLogger(s.LoggerLevel, s.LoggerFormat)
-	for _, w := range slices.Concat(warnings, unreadSettings(p, o.config), unreadESHome(p, o.config)) {
+	for _, w := range slices.Concat(warnings, unreadESConfig(p, o.config)) {
 		logger.Warn(w)
 	}
 	password, err := startSecrets(p, &o, s.PathData, logger)
@@ -121,31 +126,32 @@ func nodeOptions(p *cli.Program, o startOptions) (node.Options, error) {
 	return options, nil
 }
 
-// unreadSettings warns if the node reads no jeton.yml, but there is one in a usual place.
-func unreadSettings(p *cli.Program, c cli.ConfigFlags) (warnings []string) {
-	if p.IsConfigDirNamed(c) || cli.Exists(filepath.Join(p.ConfigDir(c), "jeton.yml")) {
+// checkUnreadSettings refuses to start without a jeton.yml if there is one in a usual place. A file outside of
+// the working directory counts only if nothing sets path.data, because the machine may run a second node.
+func checkUnreadSettings(p *cli.Program, c cli.ConfigFlags, s settings.Settings) error {
+	if p.IsConfigDirNamed(c) || cli.Exists(filepath.Join(p.ConfigDir(c), settings.FileName)) {
 		return nil
 	}
-	for _, path := range []string{"jeton.yml", "/etc/jeton/jeton.yml"} {
-		if cli.Exists(path) {
-			warnings = append(warnings, path+" is not read: name its directory with --config")
+	dirs := []string{"."}
+	if s.PathData == "data" {
+		dirs = append(dirs, p.Getenv("ES_PATH_CONF"), p.ESHomeConfigDir(), "/etc/jeton")
+	}
+	for _, dir := range dirs {
+		if path := filepath.Join(dir, settings.FileName); cli.Exists(path) {
+			return fmt.Errorf("%s is not read: add --config %s, or name a different directory to start without that file", path, shell.Quote(dir))
 		}
 	}
-	return warnings
+	return nil
 }
 
-// unreadESHome warns if the file tools may edit a directory that the node does not read. The node
-// does not follow ES_HOME, because it would accept the users of an Elasticsearch on the same machine.
-func unreadESHome(p *cli.Program, c cli.ConfigFlags) []string {
-	dir := p.ESHomeConfigDir()
-	inHome, err := os.Stat(dir)
-	if err != nil || p.IsConfigDirNamed(c) {
+// unreadESConfig warns if the file tools may edit a directory that the node does not read. The node does not follow
+// ES_PATH_CONF or ES_HOME, because it would accept the users of an Elasticsearch on the same machine.
+func unreadESConfig(p *cli.Program, c cli.ConfigFlags) []string {
+	dir := cmp.Or(p.Getenv("ES_PATH_CONF"), p.ESHomeConfigDir())
+	if !cli.Exists(dir) || p.IsConfigDirNamed(c) || sameFile(dir, p.ConfigDir(c)) {
 		return nil
 	}
-	if own, err := os.Stat(p.ConfigDir(c)); err == nil && os.SameFile(own, inHome) {
-		return nil
-	}
-	return []string{dir + " from ES_HOME is not read, but 'jeton service-tokens' and 'jeton users' may write there: name the node's config directory with --config or JETON_PATH_CONF"}
+	return []string{dir + " from ES_PATH_CONF or ES_HOME is not read, but 'jeton service-tokens' and 'jeton users' may write there: name the node's config directory with --config or JETON_PATH_CONF"}
 }
 
 // startSecrets reads the join token and the first password of elastic. A member of a cluster

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -42,7 +43,7 @@ func TestStartReadsItsOptions(t *testing.T) {
 		t.Fatal(err)
 	}
 	config := cli.ConfigFlags{Dir: dir, Settings: []string{"node.name=n1"}}
-	o, log, err := options(t, []string{"ELASTIC_PASSWORD_FILE=" + file, "JETON_SERVICE_HOST=x"}, "the-token\n", startOptions{config: config, joinFile: "-"})
+	o, log, err := options(t, []string{"ELASTIC_PASSWORD_FILE=" + file, "JETON_NODE_NAME=overridden"}, "the-token\n", startOptions{config: config, joinFile: "-"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +56,7 @@ func TestStartReadsItsOptions(t *testing.T) {
 	if o.ShowPassword != nil {
 		t.Error("a password would be shown where there is no terminal")
 	}
-	if !strings.HasPrefix(log, "{") || !strings.Contains(log, "JETON_SERVICE_HOST") {
+	if !strings.HasPrefix(log, "{") || !strings.Contains(log, "JETON_NODE_NAME") {
 		t.Errorf("a warning goes to the log, in JSON where there is no terminal; got %s", log)
 	}
 }
@@ -82,16 +83,27 @@ func TestTheDefaultConfigDirectoryNeedNotExist(t *testing.T) {
 	if o, err := nodeOptions(p, startOptions{}); err != nil || o.ConfigDir != "config" {
 		t.Errorf("%q, %v", o.ConfigDir, err)
 	}
-	if err := os.WriteFile("jeton.yml", []byte("node.name: lost"), 0o600); err != nil {
-		t.Fatal(err)
+}
+
+func TestANodeDoesNotStartBesideSettingsThatItWouldNotRead(t *testing.T) {
+	t.Chdir(t.TempDir())
+	elsewhere := t.TempDir()
+	p := &cli.Program{Stdout: io.Discard, Stderr: io.Discard, Environ: []string{"ES_PATH_CONF=" + elsewhere}}
+	start := func(c cli.ConfigFlags, want string) {
+		t.Helper()
+		if _, err := nodeOptions(p, startOptions{config: c}); (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%+v: got %v, want %q", c, err, want)
+		}
 	}
-	var log strings.Builder
-	p.Stderr = &log
-	_, err := nodeOptions(p, startOptions{})
-	p.CloseLog()
-	if err != nil || !strings.Contains(log.String(), "jeton.yml is not read: name its directory with --config") {
-		t.Errorf("%v, %s", err, log.String())
-	}
+	secondNode := cli.ConfigFlags{Settings: []string{"path.data=second"}}
+
+	testkit.WriteFile(t, filepath.Join(elsewhere, "jeton.yml"), "node.name: lost")
+	start(cli.ConfigFlags{}, "jeton.yml is not read: add --config")
+	start(secondNode, "")
+
+	testkit.WriteFile(t, "jeton.yml", "node.name: lost")
+	start(secondNode, "jeton.yml is not read: add --config .")
+	start(cli.ConfigFlags{Dir: t.TempDir()}, "")
 }
 
 func TestTheFirstPasswordIsWhatWasMeant(t *testing.T) {
