@@ -3,6 +3,7 @@ package tokens_test
 import (
 	"net/http"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -67,36 +68,75 @@ func TestASecretThatIsNotFoundIsNeverIgnored(t *testing.T) {
 	})
 }
 
-func TestADryRunMarksATokenThatIsNewerThanItsRow(t *testing.T) {
+func TestAListSkipsATokenThatWasCreatedAgain(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		admin := commandtest.NewOperator(t).WithAccounts("shop/again", "shop/gone", "shop/old")
-		table, csv := admin.Must("token", "list"), admin.Must("token", "list", "-o", "csv")
+		csv := admin.Must("token", "list", "-o", "csv")
 		time.Sleep(time.Second) // the CSV has whole seconds
 		admin.Succeeds("token revoke shop/gone/t")
 		admin.Succeeds("token revoke shop/again/t")
 		admin.Succeeds("token create shop/again/t")
+		admin.Succeeds("token rotate shop/old/t")
 
-		admin.Input(csv).Exits(exit.NotFound, "token revoke --names-file - --dry-run"+detailed)
-		const preview = "token revoke --names-file - --ignore-not-found --dry-run"
+		const revoke = "token revoke --names-file - --ignore-not-found"
 		for way, save := range testkit.WaysToSave() {
-			o := admin.Input(save(csv)).Succeeds(preview+detailed, "2 would be revoked, 1 not found", "newer than their rows: 1")
+			o := admin.Input(save(csv)).Exits(exit.Conflict, revoke+" --dry-run"+detailed, "1 would be revoked, 1 not found, 1 skipped")
 			rows := strings.Split(o.Stdout, "\n")
-			if !strings.Contains(rows[1], "NEWER") || !strings.Contains(rows[2], "not found") || strings.Contains(rows[3], "NEWER") || strings.Contains(o.Stderr, "column") {
+			if !strings.Contains(rows[1], "skipped") || !strings.Contains(rows[2], "not found") || !strings.Contains(rows[3], "would be revoked") {
 				t.Errorf("saved with %s:\n%s", way, o.Text())
 			}
 		}
-		admin.Input(csv).Succeeds(preview+" -o json", `"newer_than_row": true`, `"found": false`)
-		admin.Input(table).Succeeds(preview, "rows without it: 2")
+		admin.Input(csv).Exits(exit.Failed, revoke+" --dry-run -o json", `"newer_than_row": true`, `"skipped": true`, `"found": false`)
 
-		// The dry runs have revoked nothing, and a list revokes by name.
-		admin.Input(csv).Exits(exit.Uncertain, "token revoke --names-file -"+detailed, "2 revoked, 1 not found")
-		admin.Input(csv).Exits(exit.NotFound, "token revoke --names-file -"+detailed, "0 revoked, 3 not found")
-		admin.Input(csv).Succeeds("token revoke --names-file - --ignore-not-found --yes"+detailed, "0 revoked, 3 not found", "ignored")
+		admin.Input(csv).Exits(exit.Uncertain, revoke+detailed, "1 revoked, 1 not found, 1 skipped", "row 2: skipped")
+		admin.Input(csv).Exits(exit.Conflict, revoke+detailed, "0 revoked, 2 not found, 1 skipped")
+		admin.Input(csv).Exits(exit.Failed, revoke+" -o json", `"skipped": 1`)
+		admin.Succeeds("token show shop/again/t")
 	})
 }
 
-func TestAReviewersColumnCausesAWarning(t *testing.T) {
+func TestAListSkipsARowWhoseNameASpreadsheetHasChanged(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := commandtest.NewOperator(t)
+		admin.Succeeds("account create shop/web")
+		admin.Succeeds("token create shop/web/42")
+		time.Sleep(time.Second) // the CSV has whole seconds
+		admin.Succeeds("token create shop/web/0042")
+		header, rows, _ := strings.Cut(strings.Replace(admin.Must("token", "list", "-o", "csv"), ",0042,", ",42,", 1), "\n")
+		changed, intact, _ := strings.Cut(rows, "\n")
+
+		admin.Input(header+"\n"+changed).Exits(exit.Failed, "token revoke --names-file -", "0 revoked, 0 not found, 1 skipped", "spreadsheet")
+		// The token 42 has its own row here, and the command must still fail, because 0042 stays valid.
+		admin.Input(header+"\n"+changed+"\n"+intact).Exits(exit.Failed, "token revoke --names-file -", "1 revoked, 0 not found, 1 skipped", "row 2: skipped")
+		admin.Succeeds("token show shop/web/0042")
+	})
+}
+
+func TestAListWithReformattedTimesWorksOrNamesTheCause(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := commandtest.NewOperator(t).WithAccounts("shop/web")
+		csv := admin.Must("token", "list", "-o", "csv")
+		written := regexp.MustCompile(`\d{4}-[\d-]+T[\d:]+Z`).FindString(csv)
+		created, err := time.Parse(time.RFC3339, written)
+		if err != nil {
+			t.Fatal(err)
+		}
+		with := func(cell string) commandtest.Terminal { return admin.Input(strings.Replace(csv, written, cell, 1)) }
+		inBerlin := created.In(time.FixedZone("", 3600))
+		for _, cell := range []string{created.Format(time.DateTime), created.Format("2006-01-02 15:04:05.000+00:00"), inBerlin.Format(time.RFC3339), ""} {
+			with(cell).Succeeds("token revoke --names-file - --dry-run", "1 would be revoked")
+		}
+		for _, layout := range []string{"2006-01-02 15:04", "2006-01-02 15:04+00:00", time.DateOnly, "1/2/2006 15:04:05", "02.01.2006 15:04", "46279.38"} {
+			with(created.Format(layout)).Exits(exit.Failed, "token revoke --names-file -", "nothing was revoked: row 2: ", "spreadsheet", "creation")
+		}
+		with(inBerlin.Format(time.DateTime)).Exits(exit.Failed, "token revoke --names-file -", "1 skipped", written, "spreadsheet")
+	})
+}
+
+func TestAListWithAReviewersColumnIsRefused(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		admin := commandtest.NewOperator(t).WithAccounts("shop/web")
@@ -111,16 +151,18 @@ func TestAReviewersColumnCausesAWarning(t *testing.T) {
 			tableHeader + "  DECISION\n" + tableRow + " KEEP": `the column "decision"`,
 			tableHeader + "\n" + tableRow + "  KEEP":          "column 7",
 			"shop/web,t,index,KEEP":                           "column 4",
+			header + ",used\n" + row + ",yes":                 `the column "used"`,
 			row:                                               "",
 			header + ",,\n" + row + ",,":                      "",
 			tableHeader + "\n" + tableRow:                     "",
 		} {
-			o := admin.Input(list).Succeeds("token revoke --names-file - --dry-run", "1 would be revoked")
-			if warned := strings.Contains(o.Stderr, "warning: Jeton did not write "+column); warned != (column != "") {
-				t.Errorf("want a warning about %q for\n%s\nbut got: %s", column, list, o.Stderr)
+			if column == "" {
+				admin.Input(list).Succeeds("token revoke --names-file - --dry-run", "1 would be revoked")
+			} else {
+				admin.Input(list).Exits(exit.Failed, "token revoke --names-file - --yes", "nothing was revoked", "Jeton did not write ("+column)
 			}
 		}
-		admin.Input(header+",decision\n"+row+",KEEP").Succeeds("token revoke --names-file -", "to keep a token, remove its row", "1 revoked")
+		admin.Succeeds("token show shop/web/t")
 	})
 }
 

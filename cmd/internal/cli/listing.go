@@ -17,11 +17,11 @@ type tableWriter struct {
 	w      *bufio.Writer
 	widths []int
 	rows   [][]string
-	// optional is the heading of a last column that only some rows have, until it is shown or too late.
+	// optional is the heading of a last column that only some rows have, until it is shown.
 	optional string
 }
 
-// OptionalColumn marks the heading of a last column that is left out unless a row has it.
+// OptionalColumn marks the heading of a last column that is left out of a table of one block unless a row has it.
 const OptionalColumn = "\x00"
 
 func NewTableWriter(w io.Writer, header []string) *tableWriter {
@@ -34,7 +34,8 @@ func NewTableWriter(w io.Writer, header []string) *tableWriter {
 }
 
 func (t *tableWriter) Add(row []string) error {
-	if t.optional != "" && len(row) == len(t.widths) {
+	// The rows of later blocks may have the column, and token revoke refuses a cell without a heading.
+	if t.optional != "" && (len(row) == len(t.widths) || len(t.rows) == tableBlock-1) {
 		t.rows[0], t.optional = append(t.rows[0], t.optional), ""
 	}
 	cells := make([]string, len(row))

@@ -1,13 +1,16 @@
 package tokens
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"net/http"
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -41,9 +44,6 @@ func orByNames(p *cli.Program, f *cli.ClientFlags, cmd *cobra.Command) *cobra.Co
 		if err != nil {
 			return fmt.Errorf("nothing was revoked: %w", err)
 		}
-		if list.foreign != nil {
-			p.Notef("warning: Jeton did not write %s; every row is revoked whatever its notes say, so to keep a token, remove its row", list.foreignColumns())
-		}
 		if dryRun, _ := cmd.Flags().GetBool("dry-run"); dryRun { // the command has the flag
 			return list.preview(ctx, p, c, cli.OutputOf(cmd), cli.IgnoresNotFound(cmd))
 		}
@@ -68,7 +68,7 @@ func (l nameList) checkPermitted(ctx context.Context, c *cli.Client) error {
 	var probes nameList
 	absent := "/permission-check-" + token.NewName()
 	for _, name := range l.names {
-		probes.add(path.Dir(name)+absent, l.lines[name])
+		probes.add(nameRow{name: path.Dir(name) + absent, line: l.lines[name]})
 	}
 	for batch := range slices.Chunk(probes.names, jetonclient.MaxRevokedTokens) {
 		_, err := c.RevokeBatch(ctx, batch)
@@ -104,7 +104,18 @@ func (l nameList) ownLast(ctx context.Context, c *cli.Client) []string {
 }
 
 func (l nameList) revoke(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, ignoreNotFound bool) error {
-	names := l.ownLast(ctx, c)
+	var dated []string
+	for _, row := range l.rows {
+		if !row.created.IsZero() {
+			dated = append(dated, row.name)
+		}
+	}
+	existing, err := lookUp(ctx, c, dated)
+	if err != nil {
+		return fmt.Errorf("nothing was revoked: %w", err)
+	}
+	matching, skipped := l.matching(p, existing)
+	names := matching.ownLast(ctx, c)
 	survivors := warnAboutSurvivors(ctx, p, c, names) // afterwards, the caller's credential may be revoked
 	found, err := p.RevokeTokens(ctx, c, names)
 	if err != nil {
@@ -119,16 +130,62 @@ func (l nameList) revoke(ctx context.Context, p *cli.Program, c *cli.Client, out
 	slices.SortFunc(missing, func(a, b keyfile.RowError) int { return a.Line - b.Line })
 	noteRows(p, "", missing)
 	revoked := len(found) - len(missing)
-	err = p.Print(output, map[string]int{"revoked": revoked, "not_found": len(missing)}, cli.Text(fmt.Sprintf("%d revoked, %d not found\n", revoked, len(missing))))
-	if err != nil {
+	counts := map[string]int{"revoked": revoked, "not_found": len(missing), "skipped": len(skipped)}
+	if err := p.Print(output, counts, cli.Text(fmt.Sprintf("%d revoked, %s\n", revoked, notRevoked(len(missing), len(skipped))))); err != nil {
 		return err
 	}
-	return listResult(p, missing != nil, survivors, ignoreNotFound)
+	return listResult(p, missing != nil, skipped != nil, survivors, ignoreNotFound)
+}
+
+// lookUp returns the times of those named tokens that exist.
+func lookUp(ctx context.Context, c *cli.Client, names []string) (map[string]tokenTimes, error) {
+	existing := map[string]tokenTimes{}
+	for account, names := range byAccount(names) {
+		wanted := setOf(names)
+		tokens := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] { return c.API.Tokens(ctx, account) }
+		err := cli.Each(ctx, c, tokens, func(t jetonclient.Token) error {
+			if info := indexToken(t); wanted[info.qualifiedName()] {
+				existing[info.qualifiedName()] = info.tokenTimes
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return existing, nil
+}
+
+// matching leaves out and reports the rows whose name belongs to a token with a different creation time. Nobody has
+// reviewed that token.
+func (l nameList) matching(p *cli.Program, existing map[string]tokenTimes) (matching nameList, skipped []nameRow) {
+	var notes []keyfile.RowError
+	for _, row := range l.rows {
+		t, exists := existing[row.name]
+		if !exists || row.created.IsZero() || row.created.Unix() == time.UnixMilli(t.Created).Unix() {
+			matching.add(row)
+			continue
+		}
+		skipped = append(skipped, row)
+		notes = append(notes, keyfile.RowError{Line: row.line, Reason: "skipped, because the token of that name has the creation time " + cmp.Or(cli.CSVTime(t.Created), "unknown")})
+	}
+	noteRows(p, "", notes)
+	return matching, skipped
+}
+
+func notRevoked(missing, skipped int) string {
+	if skipped == 0 {
+		return fmt.Sprintf("%d not found", missing)
+	}
+	return fmt.Sprintf("%d not found, %d skipped", missing, skipped)
 }
 
 // listResult returns the error of a list that was revoked or previewed to its end.
-func listResult(p *cli.Program, someMissing, survivors, ignoreNotFound bool) error {
+func listResult(p *cli.Program, someMissing, someSkipped, survivors, ignoreNotFound bool) error {
 	switch {
+	case someSkipped:
+		return cli.Conflict.Errorf("the skipped tokens were created again, or a spreadsheet has changed their names or times, as in 42 for 0042; " +
+			"make a fresh list, and open it with all columns as text")
 	case survivors && ignoreNotFound:
 		return errSurvivor
 	case !someMissing:

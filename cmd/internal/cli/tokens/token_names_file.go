@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/finding"
+	"jeton/internal/text/timevalue"
 	"jeton/security/keyfile"
 	"jeton/security/token"
 )
@@ -26,9 +26,13 @@ import (
 type nameList struct {
 	names []string
 	lines map[string]int
+	rows  []nameRow // also those that repeat a name
+}
 
-	created map[string]time.Time // from the column creation, for the rows that have it
-	foreign map[int]string       // the heading of each column that Jeton did not write, by its index
+type nameRow struct {
+	name    string
+	line    int
+	created time.Time // zero unless the row has the column creation
 }
 
 // byAccount yields each account with its names, in the order of the accounts.
@@ -46,13 +50,14 @@ func byAccount(names []string) iter.Seq2[string, []string] {
 	}
 }
 
-func (l *nameList) add(name string, line int) {
+func (l *nameList) add(row nameRow) {
 	if l.lines == nil {
 		l.lines = map[string]int{}
 	}
-	if l.lines[name] == 0 {
-		l.names, l.lines[name] = append(l.names, name), line
+	if l.lines[row.name] == 0 {
+		l.names, l.lines[row.name] = append(l.names, row.name), row.line
 	}
+	l.rows = append(l.rows, row)
 }
 
 // findLayout returns the separator, which is a space for a table, and the line of the header, or 0 without a header.
@@ -74,7 +79,7 @@ func findLayout(text string) (separator rune, headerLine int) {
 var oneWord = regexp.MustCompile(`^[\w/-]* *$`)
 
 // readNames reads the table or CSV of token list, with or without the header, or one name per line. Unless account
-// is "", all tokens must belong to it. Errors quote nothing, because the file may have secrets.
+// is "", all tokens must belong to it. Errors quote no row, because the file may have secrets.
 func readNames(text, account string) (list nameList, err error) {
 	text = strings.ReplaceAll(keyfile.WithoutMarks(text), "\u00a0", " ") // web pages have no-break spaces
 	separator, headerLine := findLayout(text)
@@ -86,7 +91,6 @@ func readNames(text, account string) (list nameList, err error) {
 	r.Comment = comment
 	var header []string
 	lines, tableWidth := strings.Split(text, "\n"), len(TokenHeader)
-	list.created = map[string]time.Time{}
 	for {
 		cells, err := r.Read()
 		if errors.Is(err, io.EOF) {
@@ -99,26 +103,25 @@ func readNames(text, account string) (list nameList, err error) {
 		switch columns, whole := asHeader(cells), strings.TrimSpace(strings.Join(cells, "")); {
 		case columns != nil:
 			header, tableWidth = columns, widthOf(lines[line-1])
-			for i, heading := range header {
-				if heading != "" && !slices.Contains(ownColumns(), heading) {
-					list.addForeign(i, heading)
-				}
+			if i := slices.IndexFunc(header, func(heading string) bool { return !isOwnColumn(heading, separator) }); i >= 0 {
+				return list, keyfile.RowError{Line: line, Reason: unknownColumn("the column " + cli.QuoteValue(header[i])).Error()}
 			}
 		case whole == "", line == 1 && (whole == "sep=" || strings.EqualFold(whole, "name")): // Excel's hint, or one column's header
 		case line < headerLine && isTitle(cells):
 		case line < headerLine && !namesItsAccount(cells): // a title of one word would pass as a token's name
 			return list, keyfile.RowError{Line: line, Reason: fmt.Sprintf("it is above the header in row %d: remove it if it is a title, or else move it below the header", headerLine)}
 		default:
-			name, err := nameIn(cells, header, account)
+			row := nameRow{line: line}
+			row.name, err = nameIn(cells, header, account)
+			if err == nil && separator != ' ' {
+				row.created, err = readOtherCells(cells, header)
+			} else if err == nil && widthOf(lines[line-1]) > tableWidth {
+				err = unknownColumn("column " + strconv.Itoa(tableWidth+1))
+			}
 			if err != nil {
 				return list, keyfile.RowError{Line: line, Reason: err.Error()}
 			}
-			list.add(name, line)
-			if separator != ' ' {
-				list.readOtherCells(name, cells, header)
-			} else if widthOf(lines[line-1]) > tableWidth {
-				list.addForeign(tableWidth, "")
-			}
+			list.add(row)
 		}
 	}
 }
@@ -150,18 +153,24 @@ var csvColumns = sync.OnceValue(func() (columns []string) {
 	return columns
 })
 
-// ownColumns also has the headings of the table in lower case, and each word of them.
-var ownColumns = sync.OnceValue(func() []string {
-	columns := slices.Clone(csvColumns())
-	for _, heading := range TokenHeader {
-		heading = strings.ToLower(strings.TrimSuffix(heading, cli.OptionalColumn))
-		columns = append(append(columns, heading), strings.Fields(heading)...)
-	}
-	return columns
-})
+// isOwnColumn reports whether token list writes the heading, or it is empty. A table's headings arrive word by word.
+func isOwnColumn(heading string, separator rune) bool {
+	return heading == "" || slices.Contains(csvColumns(), heading) || slices.ContainsFunc(TokenHeader, func(own string) bool {
+		own = strings.ToLower(strings.TrimSuffix(own, cli.OptionalColumn))
+		return heading == own || (separator == ' ' && slices.Contains(strings.Fields(own), heading))
+	})
+}
 
-// readOtherCells notes a row's time of creation, and the columns in which a reviewer may have marked the row.
-func (l *nameList) readOtherCells(name string, cells, header []string) {
+// unknownColumn is the error for a column in which a reviewer may have marked the tokens to keep.
+func unknownColumn(column string) error {
+	return fmt.Errorf("it has a column that Jeton did not write (%s): remove the rows of the tokens to keep, and then that column", column)
+}
+
+// withSeconds matches a time that a spreadsheet has not cut to its minute or its day.
+var withSeconds = regexp.MustCompile(`[T ]\d\d?:\d\d:\d\d`)
+
+// readOtherCells returns the creation time in a row of CSV, and refuses a cell outside of Jeton's columns.
+func readOtherCells(cells, header []string) (created time.Time, err error) {
 	if header == nil && len(cells) >= len(csvColumns()) {
 		header = csvColumns()
 	} else if header == nil {
@@ -171,33 +180,15 @@ func (l *nameList) readOtherCells(name string, cells, header []string) {
 		switch cell = strings.TrimSpace(cell); {
 		case cell == "":
 		case i >= len(header) || header[i] == "":
-			l.addForeign(i, "")
+			return created, unknownColumn("column " + strconv.Itoa(i+1))
 		case header[i] == "creation":
-			if created, err := time.Parse(time.RFC3339, cell); err == nil {
-				l.created[name] = created
+			if created, err = timevalue.ReadTime(cell, time.Now().UTC()); err != nil || !withSeconds.MatchString(cell) {
+				return created, errors.New("its creation is not a time such as 2027-06-01T14:00:05Z, perhaps because a spreadsheet has reformatted it: " +
+					"open a fresh list with all columns as text, or remove the column creation to revoke by name alone")
 			}
 		}
 	}
-}
-
-func (l *nameList) addForeign(index int, heading string) {
-	if l.foreign == nil {
-		l.foreign = map[int]string{}
-	}
-	l.foreign[index] = heading
-}
-
-// foreignColumns names the first few columns that Jeton did not write.
-func (l nameList) foreignColumns() string {
-	var columns []string
-	for _, index := range slices.Sorted(maps.Keys(l.foreign)) {
-		if heading := l.foreign[index]; heading != "" {
-			columns = append(columns, "the column "+cli.QuoteValue(heading))
-		} else {
-			columns = append(columns, "column "+strconv.Itoa(index+1))
-		}
-	}
-	return finding.SomeOf(columns)
+	return created, nil
 }
 
 // asHeader returns the columns in lower case, or nil unless the cells are the header of a list of tokens.

@@ -2,10 +2,8 @@ package tokens
 
 import (
 	"context"
-	"iter"
 	"time"
 
-	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 )
 
@@ -13,8 +11,9 @@ import (
 type previewed struct {
 	Name  string `json:"name"` // ACCOUNT/NAME
 	Found bool   `json:"found"`
-	// Newer says that the token was created after the token of its CSV row, so nobody has reviewed it.
-	Newer bool `json:"newer_than_row"`
+	// Skipped says that the creation time differs from that of the CSV row, and Newer that it is later.
+	Skipped bool `json:"skipped"`
+	Newer   bool `json:"newer_than_row"`
 	tokenTimes
 }
 
@@ -22,8 +21,8 @@ func (t previewed) row() []string {
 	switch {
 	case !t.Found:
 		return []string{t.Name, "", "", "not found"}
-	case t.Newer:
-		return []string{t.Name, cli.Minute(t.Created), cli.UsedHour(t.LastUsed), "would be revoked, but is NEWER than its row"}
+	case t.Skipped:
+		return []string{t.Name, cli.Minute(t.Created), cli.UsedHour(t.LastUsed), "would be skipped"}
 	}
 	return []string{t.Name, cli.Minute(t.Created), cli.UsedHour(t.LastUsed), "would be revoked"}
 }
@@ -31,44 +30,27 @@ func (t previewed) row() []string {
 // preview lists what revoke would do, in the order of the list, and fails where revoke would. It needs only the
 // privilege to read.
 func (l nameList) preview(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, ignoreNotFound bool) error {
-	existing := map[string]tokenTimes{}
-	for account, names := range byAccount(l.names) {
-		wanted := setOf(names)
-		tokens := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] { return c.API.Tokens(ctx, account) }
-		err := cli.Each(ctx, c, tokens, func(t jetonclient.Token) error {
-			if info := indexToken(t); wanted[info.qualifiedName()] {
-				existing[info.qualifiedName()] = info.tokenTimes
-			}
-			return nil
-		})
-		if err != nil {
-			return err
-		}
+	existing, err := lookUp(ctx, c, l.names)
+	if err != nil {
+		return err
+	}
+	matching, skipped := l.matching(p, existing)
+	listed := map[string]time.Time{}
+	for _, row := range skipped {
+		listed[row.name] = row.created
 	}
 	list := cli.NewListing(p.Stdout, output, "tokens", []string{"NAME", "CREATED", "LAST USED", "RESULT"}, previewed.row)
-	newer, undated := 0, 0
 	for _, name := range l.names {
 		times, found := existing[name]
-		listed, dated := l.created[name]
-		t := previewed{name, found, dated && time.UnixMilli(times.Created).Truncate(time.Second).After(listed), times}
-		if t.Newer {
-			newer++
-		} else if found && !dated && l.lines != nil {
-			undated++
-		}
-		if err := list.Add(t); err != nil {
+		skip := matching.lines[name] == 0
+		if err := list.Add(previewed{name, found, skip, skip && time.UnixMilli(times.Created).After(listed[name]), times}); err != nil {
 			return err
 		}
 	}
 	if err := list.Finish(nil); err != nil {
 		return err
 	}
-	p.Notef("%d would be revoked, %d not found; nothing was changed", len(existing), len(l.names)-len(existing))
-	if newer > 0 {
-		p.Notef("warning: tokens that are newer than their rows: %d; to keep them, remove their rows or make a fresh list", newer)
-	}
-	if undated > 0 {
-		p.Notef("note: a token that was created again is marked only if its row has the column creation, as 'jeton token list -o csv' writes it; rows without it: %d", undated)
-	}
-	return listResult(p, len(existing) < len(l.names), warnAboutSurvivors(ctx, p, c, l.names), ignoreNotFound)
+	missing := len(l.names) - len(existing)
+	p.Notef("%d would be revoked, %s; nothing was changed", len(matching.names)-missing, notRevoked(missing, len(skipped)))
+	return listResult(p, missing > 0, skipped != nil, warnAboutSurvivors(ctx, p, c, matching.names), ignoreNotFound)
 }

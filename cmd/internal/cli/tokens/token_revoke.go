@@ -19,13 +19,15 @@ func tokenRevokeCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 
     jeton token revoke shop/web/host1
 
+The file may be a text, such as a mail or a log. Every token in it is revoked.
 If the file has the previous secret of a rotation, only that is revoked. So to keep a leaked token's
 callers running, rotate it, give them the new secret, and then revoke the leaked one. For an enrolled
 machine, rotate the token with --enroll, and enroll the machine again.
 
 --names-file revokes a list, such as the output of 'jeton token list --unused 90d'. If its names
-lack the account, give ACCOUNT as the argument. A malformed or forbidden row changes nothing.
-Every row is revoked by its name, even if that token was created again, so look first with --dry-run.
+lack the account, give ACCOUNT as the argument. A malformed or forbidden row, or an unknown column,
+changes nothing. Save the list with -o csv: a token whose creation time differs from its row is then
+skipped, and the command fails.
 
 A built-in account may also have a file token of the same name, which keeps working. The command
 then warns, and with --ignore-not-found it fails.`,
@@ -36,7 +38,9 @@ then warns, and with --ignore-not-found it fails.`,
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		name := args[0] + "/" + args[1]
 		if *dryRun {
-			return nameList{names: []string{name}}.preview(ctx, p, c, output, cli.IgnoresNotFound(cmd))
+			var list nameList
+			list.add(nameRow{name: name, line: 1})
+			return list.preview(ctx, p, c, output, cli.IgnoresNotFound(cmd))
 		}
 		var result error
 		switch err := c.Explained(c.API.RevokeToken(ctx, args[0], args[1])); {
