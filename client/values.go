@@ -6,13 +6,14 @@ import (
 	"net/http"
 )
 
-// InspectToken says whose a value is, and whether it is valid. The value may be a token of any kind.
+// InspectToken says whose a value is, and whether it is valid. The value may be a token of any kind,
+// or a text with tokens.
 func (c *Client) InspectToken(ctx context.Context, value Secret) (Finding, error) {
 	return fetch[Finding](ctx, c, http.MethodPost, "/_jeton/token/_inspect", map[string]string{"value": value.Reveal()}, repeatable)
 }
 
-// RevokeValue revokes a token of any kind by its value. Check [Finding.Revoked]: the value may be
-// unknown, or in a node's file.
+// RevokeValue revokes a token of any kind by its value, or all tokens in a text. Check [Finding.Revoked]: the value
+// may be unknown, or in a node's file.
 func (c *Client) RevokeValue(ctx context.Context, value Secret) (Finding, error) {
 	return fetch[Finding](ctx, c, http.MethodPost, "/_jeton/token/_revoke", map[string]string{"value": value.Reveal()})
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/cipher"
 	"crypto/sha256"
 	"encoding/base64"
+	"slices"
 	"strings"
 
 	"jeton/security/account"
@@ -18,12 +19,12 @@ type leak struct {
 	Link    string         // to the owner's page, if the caller has one
 }
 
-// Kind names the kind of the token.
-func (l leak) Kind() string {
-	if l.Finding.Kind == token.KindJWT {
+// Kind names the kind of a token.
+func (leak) Kind(kind token.Kind) string {
+	if kind == token.KindJWT {
 		return "JWT of a trust"
 	}
-	return strings.ReplaceAll(string(l.Finding.Kind), "_", " ")
+	return strings.ReplaceAll(string(kind), "_", " ")
 }
 
 func (c *console) leakForm(*request) (view, error) {
@@ -31,7 +32,7 @@ func (c *console) leakForm(*request) (view, error) {
 }
 
 func (c *console) findLeak(r *request) (done, error) {
-	value := token.Pasted(r.text("value"))
+	value := token.SecretFrom(r.text("value"))
 	f, err := c.Security.InspectValue(r.Context(), r.who, value)
 	if err != nil {
 		return done{}, inField("value", err)
@@ -45,15 +46,18 @@ func (c *console) revokeLeak(r *request) (done, error) {
 		return done{}, err
 	}
 	f, err := c.Security.RevokeValue(r.Context(), r.who, value)
-	if f.Revoked && !f.Previous && f.Kind == token.KindService {
-		r.pending += c.fileTokenWarning(r, []string{f.Owner + "/" + f.Name})
+	for _, f := range append([]token.Finding{f}, f.Others...) {
+		if f.Revoked && !f.Previous && f.Kind == token.KindService {
+			r.pending += c.fileTokenWarning(r, []string{f.Owner + "/" + f.Name})
+		}
 	}
 	return c.showFinding(r, f, value), err
 }
 
 func (c *console) showFinding(r *request, f token.Finding, value token.Secret) done {
 	data := leak{Finding: &f}
-	if f.Found && !f.Revoked && c.mayRevoke(r, f) {
+	revocable := func(f token.Finding) bool { return f.Found && !f.Revoked && c.mayRevoke(r, f) }
+	if revocable(f) || slices.ContainsFunc(f.Others, revocable) {
 		data.Sealed = r.seal(value)
 	}
 	if _, err := c.accountNamed(r, f.Owner); err == nil {

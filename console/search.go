@@ -33,15 +33,15 @@ func (c *console) recognise(r *request, text string) (d done, recognised bool, e
 	if text == "" || !r.may(account.ActionAllCredentials) {
 		return done{}, false, nil
 	}
-	value := token.Pasted(text)
+	value := token.SecretFrom(text)
 	f, err := c.Security.InspectValue(r.Context(), r.who, value)
 	switch {
 	case as[*security.TLSRequiredError](err) != nil: // users and roles can still be searched
 		return done{}, false, nil
 	case err != nil || !f.Found && !hasToken(text):
 		return done{}, false, err
-	case !f.Found && strings.HasPrefix(value.Reveal(), "eyJ") && r.may(account.ActionGetTrusts):
-		d, err = c.explained(r, value, "")
+	case !f.Found && strings.HasPrefix(token.Pasted(text).Reveal(), "eyJ") && r.may(account.ActionGetTrusts):
+		d, err = c.explained(r, token.Pasted(text), "")
 		return d, true, err
 	}
 	return c.showFinding(r, f, value), true, nil

@@ -36,5 +36,5 @@ func (r *request) decodeValue() (token.Secret, error) {
 	if r.decodeBody("token_value_request", map[string]any{"value": &value}) != nil || value == "" {
 		return token.Secret{}, illegalArgument("the body must be an object with the token in [value]")
 	}
-	return token.Pasted(value), nil
+	return token.SecretFrom(value), nil
 }

@@ -21,108 +21,190 @@ import (
 	"jeton/security/workload"
 )
 
-// InspectValue says whose a token of any kind is. It does not count as a use of the token.
-func (s *Service) InspectValue(ctx context.Context, who Identity, value token.Secret) (token.Finding, error) {
-	visible, err := s.checkAllCredentials(ctx, who)
+// maxLeakedTokens bounds the tokens in one text, each of which can cost a slow hash, a signature check or a log entry.
+const maxLeakedTokens = 100
+
+// InspectValue says whose the tokens in a text are, of any kind. It does not count as a use of a token.
+func (s *Service) InspectValue(ctx context.Context, who Identity, text token.Secret) (token.Finding, error) {
+	visible, leak, err := s.searchLeak(ctx, who, text)
 	if err != nil {
 		return token.Finding{}, err
 	}
-	f, err := s.findValue(ctx, visible, value)
-	if f.Kind == token.KindService || f.Kind == token.KindImported || f.Kind == token.KindJWT {
-		missing := s.gatherUses(ctx)
-		f, err = s.findValue(ctx, visible, value)
-		f.UsesMissingFrom = missing
+	all, err := s.findValues(ctx, visible, leak)
+	var missing []string
+	if slices.ContainsFunc(all, found.recordsUses) {
+		missing = s.gatherUses(ctx)
+		all, err = s.findValues(ctx, visible, leak)
 	}
-	if f.Kind == token.KindFile {
-		f.DifferentNodes = s.nodesWithOtherValue(ctx, f.Finding)
+	if err != nil {
+		return token.Finding{}, err
 	}
-	if !f.Active && err == nil {
-		f.Fingerprint = fingerprint(s.state.Current(), value.Reveal())
+	for i := range all {
+		f := &all[i]
+		if f.recordsUses() {
+			f.UsesMissingFrom = missing
+		}
+		if f.Kind == token.KindFile {
+			f.DifferentNodes = s.nodesWithOtherValue(ctx, f.Finding)
+		}
+		if !f.Active && f.secret.Reveal() != "" {
+			f.Fingerprint = fingerprint(s.state.Current(), f.secret.Reveal())
+		}
+		if f.isCopy {
+			f.Advice = "this imported key is never accepted, because its value is an access token, a JWT of an issuer that is or was configured, or a different service token: " +
+				"give its caller a token with `jeton token rotate`"
+		}
+		if f.Kind == token.KindImported && f.Active && keyfile.IsStandIn(f.secret.Reveal()) {
+			f.Advice = "this imported key looks like a masked key, a password hash or a placeholder, which others may know: revoke it unless it is the real key"
+		}
 	}
-	if f.isCopy {
-		f.Advice = "this imported key is never accepted, because its value is an access token, a JWT of an issuer that is or was configured, or a different service token: " +
-			"give its caller a token with `jeton token rotate`"
-	}
-	if f.Kind == token.KindImported && f.Active && keyfile.IsStandIn(strings.TrimSpace(value.Reveal())) {
-		f.Advice = "this imported key looks like a masked key, a password hash or a placeholder, which others may know: revoke it unless it is the real key"
-	}
-	return f.Finding, err
+	return summary(all), nil
 }
 
-// RevokeValue revokes a token of any kind. The value may still be accepted if the result has Advice.
+// RevokeValue revokes the tokens in a text, of any kind. A token may still be accepted if the result has Advice.
 // An access token is revoked alone, a refresh token with its grant, and the value before a rotation
 // without the current one. Unlike InspectValue, it does not wait for the uses of the last minute.
-func (s *Service) RevokeValue(ctx context.Context, who Identity, value token.Secret) (token.Finding, error) {
-	visible, err := s.checkAllCredentials(ctx, who)
+func (s *Service) RevokeValue(ctx context.Context, who Identity, text token.Secret) (token.Finding, error) {
+	visible, leak, err := s.searchLeak(ctx, who, text)
 	if err != nil {
 		return token.Finding{}, err
 	}
-	f, err := s.findValue(ctx, visible, value)
-	if err == nil && !f.Found {
+	all, err := s.findValues(ctx, visible, leak)
+	if err == nil && !all[0].Found {
 		err = s.proposer.warnAboutUnknown(ctx)
 	}
-	if err != nil || f.revoke == nil {
-		return f.Finding, err
+	if err != nil {
+		return token.Finding{}, err
+	}
+	// Once the caller's own credential is revoked, the caller can revoke nothing more.
+	slices.SortStableFunc(all, func(a, b found) int { return a.closenessTo(who) - b.closenessTo(who) })
+	for i := range all {
+		err = cmp.Or(err, all[i].revokeWithOthers(ctx, who, visible)) // a token that the caller may not revoke must not protect the rest
+	}
+	if err != nil {
+		return token.Finding{}, err
+	}
+	return summary(all), nil
+}
+
+func (s *Service) searchLeak(ctx context.Context, who Identity, text token.Secret) (visible, token.Leak, error) {
+	v, err := s.checkAllCredentials(ctx, who)
+	if err != nil {
+		return v, token.Leak{}, err
+	}
+	if len(text.Reveal()) > token.MaxLeak {
+		return v, token.Leak{}, &ArgumentError{fmt.Sprintf("the text is longer than %d KiB: give only the part with the token", token.MaxLeak>>10)}
+	}
+	return v, token.Search(text), nil
+}
+
+func (f *found) revokeWithOthers(ctx context.Context, who Identity, visible visible) error {
+	if f.revoke == nil {
+		return nil
 	}
 	if err := f.revoke(ctx, who); err != nil {
-		return token.Finding{}, err
+		return err
 	}
 	f.Active = len(f.Nodes) > 0
 	for _, other := range f.others {
 		switch {
 		case other.isVisible(visible) && other.revoke != nil:
 			if err := other.revoke(ctx, who); err != nil {
-				return token.Finding{}, err
+				return err
 			}
-		case other.Active && other.isVisible(visible):
-			f.Active, f.Advice = true, other.Advice
 		case other.Active:
-			f.Active, f.Advice = true, "your token is revoked, but the value is also a credential of an account outside your delegation: ask an administrator to revoke it"
+			f.Active, f.Advice = true, "your token is revoked, but the text also has a credential of an account outside your delegation: ask an administrator to revoke it"
 		}
 	}
 	f.Revoked = f.Advice == ""
-	return f.Finding, nil
+	return nil
+}
+
+// summary puts the token that most needs attention first, because a client may ignore the others.
+func summary(all []found) token.Finding {
+	rank := func(f found) int {
+		switch {
+		case f.Active:
+			return 0
+		case !f.Revoked:
+			return 1
+		}
+		return 2
+	}
+	slices.SortStableFunc(all, func(a, b found) int { return rank(a) - rank(b) })
+	var findings []token.Finding
+	seen := map[string]bool{}
+	for _, f := range all {
+		// A service token is the same with and without padding.
+		if id := string(f.Kind) + strings.TrimRight(f.secret.Reveal(), "="); !seen[id] {
+			seen[id], findings = true, append(findings, f.Finding)
+		}
+	}
+	findings[0].Others = append(findings[0].Others, findings[1:]...)
+	return findings[0]
 }
 
 // found is a Finding with the means to revoke it.
 type found struct {
 	token.Finding
+	secret    token.Secret                          // as it was looked up
 	ofAccount bool                                  // Owner is a service account
 	revoke    func(context.Context, Identity) error // nil: Jeton cannot
-	others    []found                               // what else the value is, in another reading or as a copy
+	others    []found                               // its imported copy, and the text's tokens that the caller may not see
 	isCopy    bool                                  // an imported token whose value is a different credential
 }
 
 func (f found) isVisible(v visible) bool { return v.all || f.ofAccount && v.has(f.Owner) }
 
-// findValue finds the first reading of the value that is a token that the caller may see, or that may
-// be one. The other readings come with it.
-func (s *Service) findValue(ctx context.Context, visible visible, pasted token.Secret) (found, error) {
-	if len(pasted.Reveal()) > 8*maxCredential {
-		return found{}, &ArgumentError{"the value is too long to be a token"}
+// closenessTo is highest for a token that may be the caller's own credential.
+func (f found) closenessTo(who Identity) int {
+	switch {
+	case f.Owner != who.Username:
+		return 0
+	case who.Token != nil && f.Name != who.Token.Name:
+		return 1
 	}
+	return 2
+}
+
+func (f found) recordsUses() bool {
+	return f.Kind == token.KindService || f.Kind == token.KindImported || f.Kind == token.KindJWT
+}
+
+// findValues returns the readings that are, or may be, tokens that the caller may see. If there is none, it returns
+// one result that is not Found.
+func (s *Service) findValues(ctx context.Context, visible visible, leak token.Leak) ([]found, error) {
 	state, err := s.Fresh(ctx)
 	if err != nil {
-		return found{}, err
+		return nil, err
 	}
-	var all []found
-	for _, reading := range token.Readings(pasted) {
+	var all, hidden []found
+	tokens := 0
+	for _, reading := range leak.Readings {
 		v := valueOf(reading, "")
 		f := s.findReplicated(state, v, visible)
+		if f.Found || v.bearer.Name != "" || v.isJWT {
+			tokens++
+		}
+		if tokens > maxLeakedTokens {
+			return nil, &ArgumentError{fmt.Sprintf("the text has more than %d tokens, or strings that look like tokens: split it", maxLeakedTokens)}
+		}
 		if f.isVisible(visible) && builtInAccount(v.bearer.Account()) != nil {
 			s.addFileToken(ctx, &f, v.bearer)
 		}
-		if f.Found || f.Unanswered != nil {
+		switch f.secret = reading; {
+		case !f.Found && f.Unanswered == nil:
+		case f.isVisible(visible):
 			all = append(all, f)
+		default:
+			hidden = append(hidden, f)
 		}
 	}
-	i := slices.IndexFunc(all, func(f found) bool { return f.isVisible(visible) })
-	if i < 0 {
-		return found{}, nil
+	if all == nil {
+		return []found{{secret: leak.Bare, Finding: token.Finding{NoToken: !leak.Recognized}}}, nil
 	}
-	first := all[i]
-	first.others = append(first.others, slices.Delete(all, i, i+1)...)
-	return first, nil
+	all[0].others = append(all[0].others, hidden...)
+	return all, nil
 }
 
 // findReplicated also finds an imported copy of the value, so that revoking the value removes it.

@@ -14,7 +14,7 @@ import (
 
 func (n *node) revokeValue(who Identity, pasted string) token.Finding {
 	n.world.T.Helper()
-	f, err := n.RevokeValue(n.world.T.Context(), who, token.Pasted(pasted))
+	f, err := n.RevokeValue(n.world.T.Context(), who, token.SecretFrom(pasted))
 	if err != nil {
 		n.world.T.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func TestAValueIsFoundInTheLineThatLeakedIt(t *testing.T) {
 	expectImport(t, n, elastic, "2 0 0", keyOf("shop/api", "padded", padded), keyOf("shop/api", "quoted", quoted))
 	expectFound := func(line, name string) {
 		t.Helper()
-		if f, err := n.InspectValue(t.Context(), elastic, token.Pasted(line)); err != nil || f.Name != name {
+		if f, err := n.InspectValue(t.Context(), elastic, token.SecretFrom(line)); err != nil || f.Name != name {
 			t.Errorf("%s: %+v, %v", line, f, err)
 		}
 	}

@@ -351,7 +351,7 @@ components:
           type: array
           description: The unchanged keys whose tokens keep an earlier expiry or fewer roles than requested.
           items: *keyProblem
-    LeakedValue: {type: object, required: [value], properties: {value: {type: string, format: password}}}
+    LeakedValue: {type: object, required: [value], properties: {value: {type: string, format: password, description: "A secret, or a text of up to 64 KiB with up to 100 tokens."}}}
     Finding:
       type: object
       required: [found, active, revoked]
@@ -374,3 +374,5 @@ components:
         revoked: {type: boolean, description: This request has revoked the value.}
         fingerprint: {type: string, description: "Of a value that is not accepted, as refusals show it. Only an inspection has it."}
         advice: {type: string, description: What to do if Jeton cannot revoke the value everywhere.}
+        no_token: {type: boolean, description: Nothing was found because the text has no token. It does not mean that a token was revoked.}
+        others: {type: array, items: {$ref: Finding}, description: "The text's further tokens. The first is `active` if any is, and `revoked` only if all are."}

@@ -41,15 +41,3 @@ func leadingJSON(text string) string {
 	}
 	return base64.RawURLEncoding.EncodeToString(value)
 }
-
-// LoneEnrollment returns the enrollment string in a text that has no other recognizable secret.
-func LoneEnrollment(text string) (Secret, bool) {
-	if len(text) > 2*maxEnrollmentLength {
-		return Secret{}, false
-	}
-	e, err := FindEnrollment(text)
-	if err != nil || HasSecret(strings.ReplaceAll(text, EnrollmentPrefix, " ")) {
-		return Secret{}, false
-	}
-	return SecretFrom(e.Encode()), true
-}

@@ -51,4 +51,8 @@ type Finding struct {
 	Fingerprint string `json:"fingerprint,omitempty"`
 	// Advice says what to do if Jeton cannot revoke the value everywhere.
 	Advice string `json:"advice,omitempty"`
+	// NoToken is true if nothing was found because the text has no token. It does not mean that a token was revoked.
+	NoToken bool `json:"no_token,omitempty"`
+	// Others are the text's further tokens. The first Finding is Active if any is, and Revoked only if all are.
+	Others []Finding `json:"others,omitempty"`
 }

@@ -24,7 +24,7 @@ func TestEveryCommandFindsAStringInWhatSurroundsIt(t *testing.T) {
 			s.machine(text).Succeeds("jeton enroll " + s.newDirectory())
 		}
 		two := s.ann.Succeeds("jeton token create shop/web").Stdout + s.ann.Succeeds("jeton token create shop/web --enroll").Stdout
-		s.ann.Input(two).Exits(1, "jeton token revoke --value-file -", "give one token")
+		s.ann.Input(two).Succeeds("jeton token revoke --value-file -", "service token", "enrollment string")
 	})
 }
 

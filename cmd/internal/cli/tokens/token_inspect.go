@@ -24,6 +24,7 @@ func tokenInspectCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Use:   "inspect ACCOUNT",
 		Short: "Identify a leaked secret, or compare an account's tokens on the nodes",
 		Long: `With --value-file, show which token a secret belongs to, whether it is valid, and when it was last used.
+The file may be a text with several secrets, such as a mail or a log, of up to 64 KiB.
 
 With an account, show its tokens as each node reports them, side by side. With --all-nodes,
 a file token whose entries differ shows "differs #N". Nodes with the same number have equal entries.`,

@@ -20,7 +20,7 @@ import (
 // orByValue gives the command inspect or revoke a second form, which takes a token's value instead
 // of the command's arguments.
 func orByValue(p *cli.Program, f *cli.ClientFlags, cmd *cobra.Command) *cobra.Command {
-	path := cmd.Flags().String("value-file", "", "`file` with the secret of a token of any kind, or - for stdin, instead of the arguments")
+	path := cmd.Flags().String("value-file", "", "`file` with a secret of any kind, or a text that has secrets; - for stdin")
 	checkNames, byName := cmd.Args, cmd.RunE
 	cmd.Example = "  jeton token " + cmd.Name() + " --value-file leaked.txt"
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -56,35 +56,41 @@ func looksLikeValue(arg string) bool {
 }
 
 func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path string, output *cli.Choice) error {
-	value, err := p.ReadText(path, cli.MaxSecretFile)
+	value, err := p.ReadWith(localfile.DecodeLeniently, path, cli.MaxSecretFile) // only the text around a secret can be outside of ASCII
 	if err != nil {
 		return err
-	}
-	if enrollment, ok := token.LoneEnrollment(value); ok {
-		value = enrollment.Reveal()
-	} else if strings.Contains(strings.TrimSpace(value), "\n") {
-		// A single line goes as it is, because the node also finds a token inside a URL or an assignment.
-		if value, err = localfile.Token([]byte(value)); err != nil || value == "" {
-			return errors.New("--value-file has several lines: give one token, on one line")
-		}
 	}
 	ask := c.API.RevokeValue
 	if verb == "inspect" {
 		ask = c.API.InspectToken
 	}
-	f, err := ask(cli.MayNotChange(ctx), jetonclient.Secret(value))
+	first, err := ask(cli.MayNotChange(ctx), jetonclient.Secret(value))
 	if err != nil {
 		return c.Explained(err)
 	}
-	if f.Revoked && verb == "revoke" {
-		c.MarkChanged()
-		if !f.Previous && token.Kind(f.Kind) == token.KindService {
-			defer warnAboutSurvivors(ctx, p, c, []string{f.Owner + "/" + f.Name})
+	findings := append([]jetonclient.Finding{first}, first.Others...)
+	var texts, revoked []string
+	for _, f := range findings {
+		texts = append(texts, findingText(f, verb == "inspect"))
+		if f.Revoked && verb == "revoke" {
+			c.MarkChanged()
+			if !f.Previous && token.Kind(f.Kind) == token.KindService {
+				revoked = append(revoked, f.Owner+"/"+f.Name)
+			}
 		}
 	}
-	if err := p.Print(output, f, cli.Text(findingText(f, verb == "inspect"))); err != nil {
+	defer warnAboutSurvivors(ctx, p, c, revoked)
+	if err := p.Print(output, first, cli.Text(strings.Join(texts, "\n"))); err != nil {
 		return err
 	}
+	for _, f := range findings {
+		err = errors.Join(err, adviseAbout(p, c, f, verb))
+	}
+	return err
+}
+
+// adviseAbout prints what is left to do about one token. It returns an error unless the command has done its part.
+func adviseAbout(p *cli.Program, c *cli.Client, f jetonclient.Finding, verb string) error {
 	noteMissingUses(p, f.UsesMissingFrom)
 	if len(f.DifferentNodes) > 0 {
 		p.Notef("warning: the file token of this name has a different secret on %s; if they should accept this one, copy its line in service_tokens to them", cli.Visible(strings.Join(f.DifferentNodes, ", ")))
@@ -93,6 +99,9 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 	switch {
 	case !f.Found && f.Advice != "":
 		return cli.Uncertain.Errorf("some nodes did not answer, and may have this token; %s", cli.Visible(f.Advice))
+	case f.NoToken: // not NotFound, which a script may take for a token that is gone
+		return errors.New("this text has no token: nothing in it begins like one of Jeton's tokens, or is an imported key that you may see; " +
+			"if you know which part is the secret, give only that part")
 	case !f.Found:
 		return cli.NotFound.Errorf("no token that you may see has this secret: it is already revoked, has expired, is incomplete, or belongs to another team or cluster")
 	case f.Advice != "" && verb == "revoke":
