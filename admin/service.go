@@ -47,7 +47,7 @@ type Config struct {
 	TempDir string
 	// Disk keeps that buffer from filling the disk; nil: there is always room.
 	Disk *diskspace.Reserve
-	// RequestTimeout is this node's request.timeout; with 0, no lease causes a warning.
+	// RequestTimeout is this node's request.timeout; with 0, no lease is refused.
 	RequestTimeout time.Duration
 	// MaxLevel is the highest feature level to which this node lets the cluster rise; 0 is the level of State.
 	MaxLevel int

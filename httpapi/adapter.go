@@ -98,7 +98,9 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 			}
 		}
 		r.calling = true
-		r.warnOfIgnoredConditions()
+		if err := r.checkUnsupportedConditions(); err != nil {
+			return err
+		}
 		a, err := rt.handler(s, ctx, r)
 		if err = s.streamFault(r, err); err != nil {
 			return err

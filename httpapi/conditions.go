@@ -77,15 +77,19 @@ func (r *request) condition(param, header string) (etags []string, err error) {
 	return []string{value}, nil
 }
 
-// warnOfIgnoredConditions warns if a change cannot be conditional. Refusing it would break clients that
-// send the header with every request, including their revocations.
-func (r *request) warnOfIgnoredConditions() {
+// checkUnsupportedConditions refuses If-Match on a change that cannot be conditional. A revocation only gets a
+// warning, because nothing may block it. So does If-None-Match, because no creation replaces a token.
+func (r *request) checkUnsupportedConditions() error {
 	if !r.changing() || r.route.params["if_match"] != nil {
-		return
+		return nil
+	}
+	if r.header["If-Match"] != nil && !r.mayRevoke() {
+		return illegalArgument("this request cannot be conditional, and has changed nothing: send it without the header [If-Match]")
 	}
 	for _, header := range []string{"If-Match", "If-None-Match"} {
 		if r.header[header] != nil {
 			r.warn("header [" + header + "] was ignored, because this request cannot be conditional")
 		}
 	}
+	return nil
 }

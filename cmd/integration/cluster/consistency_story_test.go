@@ -138,7 +138,7 @@ func TestAShorterLeaseAppliesOnceTheLongerOnesHaveExpired(t *testing.T) {
 		cutOffAndRevoke(t, c, time.Second, "after")
 		c.WaitReady()
 
-		story.Must(t, c.Nodes[2], http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.lease":"30s"}}`)
+		story.Must(t, c.Nodes[2], http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.lease":"20s"}}`)
 		for _, at := range c.Nodes {
 			c.Eventually("a longer lease at "+at.Name, func() error {
 				if left := story.Numbers(t, at)["jeton_lease_remaining_seconds"]; left < 5 {

@@ -1,12 +1,15 @@
 package cluster_test
 
 import (
+	"net/http"
 	"slices"
 	"testing"
 
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
 )
 
 func TestSettingsAreChangedInOneRequest(t *testing.T) {
@@ -28,19 +31,27 @@ func TestSettingsAreListedAsTheyAreSet(t *testing.T) {
 		"NAME             VALUE  SOURCE\noauth.audiences  a,b    set\nauth.lease       5s     default\n", "")
 }
 
-func TestALeaseThatOutlastsARevocationGetsAWarning(t *testing.T) {
+func TestALeaseThatOutlastsARevocationIsRefused(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		o := commandtest.NewOperator(t)
 		for _, lease := range []string{"30s", "45s"} {
-			o.Jeton("settings", "set", "auth.lease="+lease).Expect(t, exit.OK, "set auth.lease\n",
-				"warning: auth.lease ("+lease+") is not below this node's request.timeout (30s), so a revocation can time out "+
-					"with an unknown outcome while a node is unreachable; lower auth.lease, or raise request.timeout in every node's jeton.yml\n")
+			o.Jeton("settings", "set", "auth.lease="+lease).Expect(t, exit.Failed, "", "auth.lease ("+lease+") is not below this node's request.timeout (30s)")
 		}
 		for _, harmless := range []string{"autopilot.min_quorum=3", "auth.lease=20s", "auth.lease="} {
 			if got := o.Jeton("settings", "set", harmless); got.Code != exit.OK || got.Stderr != "" {
 				t.Errorf("%s: %+v", harmless, got)
 			}
+		}
+	})
+}
+
+func TestALeaseThatIsAlreadyTooLongCanBeKeptOrShortened(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"request.timeout=2s"}}).Nodes[0]
+		for _, lease := range []string{"5s", "3s"} {
+			story.Must(t, n, http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.lease":"`+lease+`"}}`)
 		}
 	})
 }

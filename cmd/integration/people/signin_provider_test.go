@@ -111,7 +111,6 @@ func TestPeopleSignInWhileEachRequestGoesToAnotherNode(t *testing.T) {
 			{"several tabs at once", c.severalTabs},
 			{"abandoned sign-ins leave few cookies", c.abandonedTabs},
 			{"another account after a refusal", c.anotherAccount},
-			{"an issuer with a path", c.issuerWithAPath},
 			{"the secret is in quotes", c.quotedSecret},
 			{"the secret is replaced", c.newSecret},
 			{"the provider is down", c.providerDown},

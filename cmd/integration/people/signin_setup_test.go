@@ -104,18 +104,33 @@ func (c company) anotherAccount(t *testing.T) {
 	signIn(t, c.browser(t)).OtherAccountLink(t)
 }
 
-func (c company) issuerWithAPath(t *testing.T) {
-	const warning = "oauth.issuer has the path /auth"
-	c.admin(t).Begin("settings", "set", "oauth.issuer="+public+"/auth").Ends(0, "warning: "+warning)
-	if out := c.admin(t).Begin("status").Ends(0); strings.Count(out, warning) != 1 {
-		t.Errorf("want one warning in %s", out)
-	}
-	b := c.browser(t)
-	testkit.WantIn(t, b.Open(public+"/_console/sign-in").Text(), warning)
-	testkit.WantIn(t, b.Open(public+"/_jeton/login?challenge="+strings.Repeat("a", 43)).Text(), warning)
-	if out := c.admin(t).Begin("settings", "set", "oauth.issuer="+public).Ends(0); strings.Contains(out, "warning") {
-		t.Errorf("without a path: %s", out)
-	}
+func TestAnIssuerWithAPathIsRefusedOnceThereIsAProvider(t *testing.T) {
+	testkit.Virtual(t, func(t *testing.T) {
+		const mistake = "oauth.issuer has the path /auth"
+		c := company{Cluster: nodetest.Start(t, 1), provider: signintest.NewProvider(t)}
+		n := c.Nodes[0]
+		c.admin(t).Begin("settings", "set", "oauth.issuer="+public+"/auth").Ends(0)
+		n.Stop()
+		var file strings.Builder
+		for _, setting := range c.provider.Settings {
+			file.WriteString(strings.Replace(setting, "=", ": ", 1) + "\n")
+		}
+		testkit.WriteFile(t, story.ConfigOf(n, "jeton.yml"), file.String())
+		n.Restart()
+		c.WaitReady()
+
+		// The stored value is a finding, and a pipeline can still repeat it.
+		if out := c.admin(t).Begin("status").Ends(0); strings.Count(out, mistake) != 1 {
+			t.Errorf("want one warning in %s", out)
+		}
+		b := c.browser(t)
+		testkit.WantIn(t, b.Open(public+"/_console/sign-in").Text(), mistake)
+		testkit.WantIn(t, b.Open(public+"/_jeton/login?challenge="+strings.Repeat("a", 43)).Text(), mistake)
+		c.admin(t).Begin("settings", "set", "oauth.issuer="+public+"/auth").Ends(0)
+
+		c.admin(t).Begin("settings", "set", "oauth.issuer="+public).Ends(0)
+		c.admin(t).Begin("settings", "set", "oauth.issuer="+public+"/auth").Ends(1, mistake)
+	})
 }
 
 func TestAnIssuerMayHaveAPathWithoutAProvider(t *testing.T) {

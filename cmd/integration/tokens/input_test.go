@@ -73,6 +73,7 @@ func TestAStaleIfMatchDoesNotEnableAnAccount(t *testing.T) {
 			}
 		}
 
+		story.WantStatus(t, 400, n.Do("PUT", story.Credentials+"/token/leaked", "", stale), "a condition that cannot be checked")
 		story.Create(t, n, "leaked") // a token has no ETag, and its revocation must still work
 		testkit.WantIn(t, story.Must(t, n, "DELETE", story.Credentials+"/token/leaked", "", stale).Header.Get("X-Jeton-Warning"), "[If-Match] was ignored")
 	})
