@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -334,6 +335,28 @@ type TokenReport struct {
 type FileTokens struct {
 	ByName map[string]struct{ Nodes []string } `json:"file_tokens"`
 	Asked  struct{ Total, Failed int }         `json:"_nodes"` // numbers of nodes
+	// Unanswered names the nodes that Asked counts as failed.
+	Unanswered []string `json:"-"`
+}
+
+func (f *FileTokens) read(r *response) error {
+	type plain FileTokens // without this method
+	if err := r.value((*plain)(f)); err != nil {
+		return err
+	}
+	var wire struct {
+		Nodes struct {
+			Failures []struct {
+				Cause struct{ Reason string } `json:"caused_by"` // "NAME: why"
+			}
+		} `json:"_nodes"`
+	}
+	err := json.Unmarshal(r.last, &wire)
+	for _, failure := range wire.Nodes.Failures {
+		name, _, _ := strings.Cut(failure.Cause.Reason, ": ")
+		f.Unanswered = append(f.Unanswered, name)
+	}
+	return err
 }
 
 // ClusterTokens is like [Client.Tokens], and also asks every node for the report's Files.

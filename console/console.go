@@ -264,6 +264,9 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 	if note := report.Note(); note != "" {
 		r.pending += " " + note + "."
 	}
+	if namesakes := report.Namesakes(); namesakes != "" {
+		r.pending += " Warning: " + namesakes + "."
+	}
 	switch {
 	case err != nil:
 		v, pageErr := rt.page(c, r)

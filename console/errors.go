@@ -116,7 +116,7 @@ func badRequest(err error) error {
 	for _, find := range []func(error) error{
 		as[*security.ValidationError], as[*security.ArgumentError], as[*security.TokenNameError], as[*security.EmptyPathError],
 		as[*security.UnknownAccountError], as[*security.TokenUnknownError], as[*security.TokenExistsError], as[*security.TLSRequiredError],
-		as[*security.UpgradeError], as[*account.DescriptorError], as[*security.NotFoundError],
+		as[*security.UpgradeError], as[*account.DescriptorError], as[*security.NotFoundError], as[*security.NameInFileError],
 	} {
 		if known := find(err); known != nil {
 			return known

@@ -69,6 +69,7 @@ var errorTable = []errorRow{
 	forError(func(_ *request, e *security.EmptyPathError) *fault { return validationFailed(e.Error()) }),
 	forError(func(_ *request, e *security.UnknownAccountError) *fault { return illegalArgument("%s", e.Error()) }),
 	forError(tokenExists),
+	forError(func(_ *request, e *security.NameInFileError) *fault { return conflict(e) }),
 	forError(func(_ *request, e *security.EarlyRenewalError) *fault { return conflict(e) }),
 	forSentinel(security.ErrPreconditionFailed, func(_ *request, err error) *fault {
 		return &fault{status: http.StatusPreconditionFailed, kind: "version_conflict_engine_exception", reason: err.Error()}

@@ -18,6 +18,7 @@ const (
 	pendingHeader   = "X-Jeton-Pending"
 	warningHeader   = "X-Jeton-Warning"
 	noteHeader      = "X-Jeton-Note"
+	namesakeHeader  = "X-Jeton-Namesake"
 	errorHeader     = "X-Jeton-Error"
 )
 
@@ -34,6 +35,10 @@ func setReportHeaders(response *echo.Response, r *request, report *security.Repo
 	// Also with an error: a request that revokes several things may have made some of its changes.
 	if pending := report.Pending(); pending != "" {
 		response.Header().Set(pendingHeader, pending)
+	}
+	if namesakes := report.Namesakes(); namesakes != "" {
+		r.warn(namesakes)
+		response.Header().Set(namesakeHeader, "true")
 	}
 	if r.warn(report.Warning()); len(r.warnings) > 0 {
 		response.Header().Set(warningHeader, strings.Join(r.warnings, ". "))

@@ -106,7 +106,11 @@ var worldTime = time.Date(2026, 1, 1, 0, 0, 0, 0, time.FixedZone("", 3600))
 
 // begun returns the log after setup, and a replacer for the names of its secrets.
 var begun = sync.OnceValues(func() ([][]byte, *strings.Replacer) {
-	w := emptyWorld()
+	// The files come later, because a node creates no record whose name they have.
+	w := emptyWorld(func(c *security.Config) {
+		none := filesIn("testdata/none")
+		c.Files, c.FileUsers, c.FileRoles = none.tokens, none.users, none.roles
+	})
 	ca, err := peer.NewCA("jeton")
 	must(err)
 	_, err = w.admin.BootstrapCluster(context.Background(), admin.Bootstrap{
@@ -204,18 +208,21 @@ func (w *world) compare(ctx context.Context) (verdicts []comparison.Verdict, err
 }
 
 // node0 are the files of node0 in every world.
-var node0 = sync.OnceValue(func() (files struct {
+var node0 = sync.OnceValue(func() nodeFiles { return filesIn("testdata/node0") })
+
+type nodeFiles struct {
 	tokens *tokenfile.Store
 	users  *userfile.Store
 	roles  *rolefile.Store
-}) {
-	const dir = "testdata/node0"
+}
+
+func filesIn(dir string) (files nodeFiles) {
 	log := slog.New(slog.DiscardHandler)
 	files.tokens = tokenfile.OpenOn(machine.Machine{}, filepath.Join(dir, "service_tokens"), log)
 	files.users = userfile.OpenOn(machine.Machine{}, dir, dir, log)
 	files.roles = rolefile.OpenOn(machine.Machine{}, filepath.Join(dir, "roles.yml"), log)
 	return files
-})
+}
 
 func must(err error) {
 	if err != nil {

@@ -182,7 +182,7 @@ func TestTheSecretsOfAFileTokenAndAnIndexTokenOfOneNameBothWork(t *testing.T) {
 	w := newWorld(t)
 	n := w.node(fileLine(w, "token1", "the secret of the file"))
 	n.bootstrap()
-	b := n.create("token1")
+	b := n.createTwin("token1")
 
 	if who := n.expectAccepted(bearer(fleet, "token1", "the secret of the file")); who.Token.Type != TokenTypeFile {
 		t.Errorf("the file's token is a %s", who.Token.Type)
@@ -321,7 +321,7 @@ func TestAFileTokenIsHashedOnce(t *testing.T) {
 
 func TestATimedOutVerificationIsNotARefusal(t *testing.T) {
 	here, _ := twoNodes(t)
-	b := here.create("both")
+	b := here.createTwin("both")
 	here.expectHashNeeded(bearer(fleet, "both", "the secret of both"))
 	here.expectHashNeeded(bearer(fleet, "both", "a wrong secret"))
 	here.expectHashNeeded(basic(ReservedUser, "wrong"))
@@ -334,7 +334,7 @@ func TestATimedOutVerificationIsNotARefusal(t *testing.T) {
 // name. Without a lease the file comes first, because it needs no leader.
 func TestAnIndexTokenOfAFileTokensNameIsNotHashedUnderALease(t *testing.T) {
 	here, _ := twoNodes(t)
-	b := here.create("both")
+	b := here.createTwin("both")
 	for _, c := range []struct {
 		withoutLease bool
 		hashes       int // so far

@@ -177,6 +177,7 @@ type Report struct {
 	pending      *outage.Pending  // a pointer, so that Report stays comparable
 	certified    *map[string]bool // the services of Note
 	warning      string
+	namesakes    string
 	tokenInBasic atomic.Bool
 }
 

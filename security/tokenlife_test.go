@@ -204,7 +204,7 @@ func TestAFileTokenDoesNotDeleteTheIndexTokenOfItsName(t *testing.T) {
 	w := newWorld(t)
 	n := w.node(fileLine(w, "token1", "the secret of the file"))
 	n.bootstrap()
-	n.create("token1")
+	n.createTwin("token1")
 	who := n.expectAccepted(bearer(fleet, "token1", "the secret of the file"))
 	_, err := n.DeleteServiceToken(t.Context(), who, "elastic", "fleet-server", "token1")
 	if refused, ok := errors.AsType[*PermissionError](err); !ok || refused.Action != account.ActionDeleteServiceToken {

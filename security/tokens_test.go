@@ -89,11 +89,14 @@ func TestATakenNameIsRefusedAndItsTokenKeepsWorking(t *testing.T) {
 	}
 }
 
-func TestTheNameOfAFileTokenIsAvailable(t *testing.T) {
+func TestTheNameOfAFileTokenIsTaken(t *testing.T) {
 	w := newWorld(t)
 	n := w.node(fileLine(w, "token1", "the secret of the file"))
 	n.bootstrap()
-	n.create("token1")
+	if _, err := n.tryCreate("elastic", "fleet-server", "token1"); !errors.As(err, new(*NameInFileError)) {
+		t.Errorf("got %v, want a NameInFileError", err)
+	}
+	n.Log.ExpectTrips(0, 0)
 }
 
 func TestAFailedCreateReturnsItsError(t *testing.T) {

@@ -135,6 +135,14 @@ func (n *node) create(name string) token.Bearer {
 	return n.world.bearer(created)
 }
 
+// createTwin is create for a name that the node's file has. Only a different node would propose that.
+func (n *node) createTwin(name string) token.Bearer {
+	n.world.T.Helper()
+	b := token.Bearer{Namespace: "elastic", Service: "fleet-server", Name: name, Secret: n.world.Secret("the replicated secret of " + name)}
+	n.propose(&fsm.CreateServiceToken{Token: fsm.ServiceToken{Account: fleet, Name: name, ID: "twin", Hash: fsm.Sensitive(token.HashFast(b.Secret).Text())}})
+	return b
+}
+
 // bearer takes a created token apart, and has its secret looked for.
 func (w *world) bearer(created CreatedToken) token.Bearer {
 	w.T.Helper()

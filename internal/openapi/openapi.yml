@@ -86,6 +86,7 @@ components:
     Confirmed: {description: "After a revocation, how many members have applied it, such as `2/3`. The others refuse the credential too, unless `X-Jeton-Pending` is set.", schema: {type: string}}
     Pending: {description: "The services at which a revocation may not have taken effect yet, such as `shop/catalog;until=1767225840000`, separated by commas. `*` stands for further ones.", schema: {type: string}}
     Note: {description: "After revoking a credential of a service with automatic TLS, a sentence that says that its certificates stay valid.", schema: {type: string}}
+    Namesake: {description: "It is `true` if a node's files have the name of the user or role, or may have. `X-Jeton-Warning` names those nodes.", schema: {type: string}}
     Warning: {description: "A sentence about the result, for example that a budget is 80% full, or that a node's latest uses are missing.", schema: {type: string}}
     Challenge: {description: "With a 401, the schemes that the node accepts, and why it refused a JWT.", schema: {type: string}}
     ErrorCode:
@@ -112,13 +113,13 @@ components:
       headers: {WWW-Authenticate: {$ref: Challenge}, Retry-After: {$ref: RetryAfter}, X-Jeton-Error: {$ref: ErrorCode}}
       schema: {$ref: Error}
     Stored: {description: The record is stored., headers: {X-Jeton-Warning: {$ref: Warning}}, schema: {$ref: Created}}
-    Deleted: {description: The record is deleted., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}, X-Jeton-Note: {$ref: Note}}, schema: {$ref: Found}}
+    Deleted: {description: The record is deleted., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}, X-Jeton-Note: {$ref: Note}, X-Jeton-Namesake: {$ref: Namesake}}, schema: {$ref: Found}}
     NothingDeleted:
       description: There is no such record, and no node uses one any more.
       headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}
       schema: {$ref: Found}
     NoneFound: {description: None of the named records exists., schema: {$ref: Empty}}
-    Done: {description: The change is in force., schema: {$ref: Empty}}
+    Done: {description: The change is in force., headers: {X-Jeton-Namesake: {$ref: Namesake}}, schema: {$ref: Empty}}
     Accepted: {description: The request is accepted., schema: {$ref: Acknowledged}}
     Cleared: {description: The nodes that answered., schema: {$ref: ClearedCache}}
 

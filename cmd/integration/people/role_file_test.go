@@ -35,7 +35,7 @@ func TestARoleFileMayBeUTF16(t *testing.T) {
 		file += string([]byte{c, 0})
 	}
 	commandtest.Jeton(t, []string{"JETON_URL=" + a.URL}, file, "role", "create", "r", "--file", "-").Expect(t, exit.OK, "r was created\n", "")
-	if got := a.LastRequest(); got != `PUT /_security/role/r {"cluster":["monitor"]}` {
+	if got := a.LastRequest(); got != `PUT /_security/role/r?if_none_match=%2A {"cluster":["monitor"]}` {
 		t.Error(got)
 	}
 }

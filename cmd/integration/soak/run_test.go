@@ -267,7 +267,9 @@ var warning = regexp.MustCompile(`warning: .*guard of (another service|\S+)(?:, 
 func (r *run) command(team string, args ...string) reply {
 	environ := append(r.environ(), "JETON_USER="+cmp.Or(team, "elastic"), "JETON_PASSWORD="+nodetest.Password)
 	o := commandtest.Jeton(r.t, environ, "", args...)
-	got := reply{ok: o.Code == 0, out: o.Stdout, text: o.Text(), warned: map[string]time.Time{}}
+	// A command fails after its change if a node that does not answer may have the name in its files.
+	changed := o.Stdout != "" && strings.Contains(o.Stderr, "did not answer, and may have the same name")
+	got := reply{ok: o.Code == 0 || changed, out: o.Stdout, text: o.Text(), warned: map[string]time.Time{}}
 	r.tally.saw("jeton "+args[0], "jeton "+args[0]+" "+args[min(1, len(args)-1)])
 	var result struct {
 		Pending []struct {

@@ -53,9 +53,9 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		done("trust create apps/deploy/main --replace --role deploy --single-use", "apps/deploy/main was merged with its previous settings\n", "does not have the role deploy")
 
 		const trusts = "" +
-			"TRUST             ISSUER  ROLES   LAST USED  CLAIMS\n" +
-			"apps/deploy/main  github  deploy  -          event_name=push ref=refs/heads/main repository_id=42\n" +
-			"apps/deploy/tags  github  (all)   -          ref=refs/tags/* repository=acme/shop\n"
+			"TRUST             ISSUER  ROLES        LAST USED  CLAIMS\n" +
+			"apps/deploy/main  github  deploy       -          event_name=push ref=refs/heads/main repository_id=42\n" +
+			"apps/deploy/tags  github  (inherited)  -          ref=refs/tags/* repository=acme/shop\n"
 		done("trust list", trusts, "")
 		shows("account show apps/deploy", trusts)
 		shows("trust list apps/deploy --unused 90d -o json", `"trusts": []`)

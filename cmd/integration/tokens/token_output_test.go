@@ -41,7 +41,7 @@ func TestAnOutputFileIsReplacedOnlyByANewValue(t *testing.T) {
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 && runtime.GOOS != "windows" {
 		t.Errorf("%v, %v", info, err)
 	}
-	if got := a.LastRequest(); !strings.HasSuffix(got, `_rotate {"expiration":"90d"}`) {
+	if got := strings.Join(a.Requests, "\n"); !strings.Contains(got, `_rotate {"expiration":"90d"}`) {
 		t.Errorf("asked %s", got)
 	}
 }

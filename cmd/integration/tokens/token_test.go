@@ -54,7 +54,7 @@ func TestATimeOfZeroDoesNotTurnIntoTheDefault(t *testing.T) {
 	a.Run(t, "token", "create", "elastic/fleet-server", "--expires", "0").Expect(t, exit.Failed, "", "must be greater than zero")
 	a.Run(t, "token", "rotate", "elastic/fleet-server/t", "--grace", "-1").Expect(t, exit.Failed, "", "must not be negative")
 	a.Run(t, "token", "rotate", "elastic/fleet-server/t", "--grace", "0").Expect(t, exit.OK, "v\n", "rotated")
-	if want := "POST " + story.Credentials + `/token/t/_rotate {"grace_period":"0"}`; len(a.Requests) != 1 || a.LastRequest() != want {
+	if want := "POST " + story.Credentials + `/token/t/_rotate {"grace_period":"0"}`; a.Requests[0] != want {
 		t.Errorf("requests %q", a.Requests)
 	}
 }

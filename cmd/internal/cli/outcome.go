@@ -172,7 +172,10 @@ func (p *Program) MayChange(ctx context.Context) context.Context {
 func (c *Client) recordProgress(req *http.Request, response *http.Response) {
 	_, repeatable := req.Header["Idempotency-Key"] // such a request only reads, unless it has the context of MayChange
 	switch {
-	case c.progress == nil || response.StatusCode/100 != 2:
+	case c.progress == nil:
+	case response.Header.Get("X-Jeton-Namesake") != "": // the warning names the nodes whose files may still give access
+		c.progress.partial.Store(true)
+	case response.StatusCode/100 != 2:
 	case req.Method == http.MethodGet || req.Method == http.MethodHead:
 		if response.Header.Get("X-Jeton-Warning") != "" { // such as the warning that a node has not reported its uses
 			c.progress.partial.Store(true)

@@ -196,7 +196,7 @@ func fieldText(f resource.Field, body resource.Body) string {
 
 func limitText(names []string) string {
 	if names == nil {
-		return "(all)"
+		return "(inherited)"
 	}
 	return cmp.Or(cli.RoleList(names), "(none)")
 }

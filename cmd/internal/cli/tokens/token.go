@@ -204,7 +204,7 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 		err = cli.MissingOr(ctx, err, c.Account, args[0])
 		switch revoked := (jetonclient.Revocations{Accounts: args[:1]}); {
 		case cli.IsStatus(err, http.StatusNotFound):
-			return p.Gone(ctx, c, revoked, cli.NotFound.Errorf("token %s/%s does not exist; check the name in 'jeton token list', or create it with: %s", args[0], args[1], c.Command("jeton token create", enrollFlag(enroll.wanted), args[0]+"/"+args[1])))
+			return p.Gone(ctx, c, revoked, whyNotRotated(ctx, c, args[0], args[1], enroll.wanted))
 		case cli.IsMissing(err):
 			return p.Gone(ctx, c, revoked, err)
 		case err != nil:
@@ -215,6 +215,7 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 			return err
 		}
 		p.WarnDisabled(ctx, c, args[0])
+		noteSurvivors(ctx, p, c, []string{args[0] + "/" + args[1]})
 		if expires == "" && !token.Renewable && !token.Expires.IsZero() && time.Until(token.Expires) < ExpiresSoon {
 			p.Notef("warning: the new secret expires %s; to extend the token, first deliver this secret, then rotate it again with --expires", cli.Minute(cli.UnixMilli(token.Expires)))
 		}

@@ -116,7 +116,7 @@ func (l nameList) revoke(ctx context.Context, p *cli.Program, c *cli.Client, out
 	}
 	matching, skipped := l.matching(p, existing)
 	names := matching.ownLast(ctx, c)
-	survivors := warnAboutSurvivors(ctx, p, c, names) // afterwards, the caller's credential may be revoked
+	warnAboutSurvivors(ctx, p, c, names) // afterwards, the caller's credential may be revoked
 	found, err := p.RevokeTokens(ctx, c, names)
 	if err != nil {
 		return fmt.Errorf("%w\nat least %d of %d names are done; for the rest, run the command again now with --ignore-not-found, or later with a fresh list", err, len(found), len(names))
@@ -134,7 +134,7 @@ func (l nameList) revoke(ctx context.Context, p *cli.Program, c *cli.Client, out
 	if err := p.Print(output, counts, cli.Text(fmt.Sprintf("%d revoked, %s\n", revoked, notRevoked(len(missing), len(skipped))))); err != nil {
 		return err
 	}
-	return listResult(p, missing != nil, skipped != nil, survivors, ignoreNotFound)
+	return listResult(p, missing != nil, skipped != nil, ignoreNotFound)
 }
 
 // lookUp returns the times of those named tokens that exist.
@@ -181,13 +181,11 @@ func notRevoked(missing, skipped int) string {
 }
 
 // listResult returns the error of a list that was revoked or previewed to its end.
-func listResult(p *cli.Program, someMissing, someSkipped, survivors, ignoreNotFound bool) error {
+func listResult(p *cli.Program, someMissing, someSkipped, ignoreNotFound bool) error {
 	switch {
 	case someSkipped:
 		return cli.Conflict.Errorf("the skipped tokens were created again, or a spreadsheet has changed their names or times, as in 42 for 0042; " +
 			"make a fresh list, and open it with all columns as text")
-	case survivors && ignoreNotFound:
-		return errSurvivor
 	case !someMissing:
 		return nil
 	case ignoreNotFound:

@@ -52,5 +52,6 @@ func (l nameList) preview(ctx context.Context, p *cli.Program, c *cli.Client, ou
 	}
 	missing := len(l.names) - len(existing)
 	p.Notef("%d would be revoked, %s; nothing was changed", len(matching.names)-missing, notRevoked(missing, len(skipped)))
-	return listResult(p, missing > 0, skipped != nil, warnAboutSurvivors(ctx, p, c, matching.names), ignoreNotFound)
+	warnAboutSurvivors(ctx, p, c, matching.names)
+	return listResult(p, missing > 0, skipped != nil, ignoreNotFound)
 }

@@ -30,7 +30,7 @@ changes nothing. Save the list with -o csv: a token whose creation time differs 
 skipped, and the command fails.
 
 A built-in account may also have a file token of the same name, which keeps working. The command
-then warns, and with --ignore-not-found it fails.`,
+then names its nodes, and fails.`,
 		Args: cli.AccountAndNameArgs,
 	}
 	output := cli.OutputFlag(cmd.Flags())
@@ -52,9 +52,7 @@ then warns, and with --ignore-not-found it fails.`,
 		default:
 			result = p.Changed(output, name, "revoked")
 		}
-		if warnAboutSurvivors(ctx, p, c, []string{name}) && cli.IgnoresNotFound(cmd) {
-			return errSurvivor
-		}
+		warnAboutSurvivors(ctx, p, c, []string{name})
 		return result
 	})
 	return p.Deletion(orByNames(p, f, orByValue(p, f, cli.NamedOrApart(cmd))))

@@ -3,6 +3,7 @@ package tokens
 import (
 	"cmp"
 	"context"
+	"io"
 	"strings"
 	"time"
 
@@ -49,12 +50,24 @@ Uses are recorded by the hour, and shown after about a minute.`,
 		var shown finding.Tokens
 		shown.Add(found.Facts(), time.Now())
 		defer warnOfPreviousSecrets(p, c, shown)
-		return p.Print(output, found, found.details().Write)
+		return p.Print(output, found, func(w io.Writer) error { return found.details(found.rolesText(ctx, c)).Write(w) })
 	})
 	return cmd
 }
 
-func (t TokenInfo) details() cli.Details {
+// rolesText returns the roles to which the token is narrowed, or else those of its account.
+func (t TokenInfo) rolesText(ctx context.Context, c *cli.Client) string {
+	if t.Roles != nil {
+		return t.onlyRoles()
+	}
+	a, err := c.API.Account(ctx, t.ServiceAccount) // the caller may not be allowed to read it
+	if err != nil || a.BuiltIn {
+		return "(inherited)"
+	}
+	return cmp.Or(cli.RoleList(a.Roles), "(none)")
+}
+
+func (t TokenInfo) details(roles string) cli.Details {
 	if t.Type == "file" {
 		return cli.Details{{"name", t.qualifiedName()}, {"nodes", strings.Join(t.Nodes, ",")}}
 	}
@@ -63,7 +76,7 @@ func (t TokenInfo) details() cli.Details {
 		previous = "secret works until " + previous
 	}
 	details := cli.Details{
-		{"name", t.qualifiedName()}, {"nodes", "all"}, {"roles", cmp.Or(t.onlyRoles(), "(all)")},
+		{"name", t.qualifiedName()}, {"nodes", "all"}, {"roles", roles},
 		{"created", cli.Minute(t.Created)}, {"expires", cmp.Or(t.expiry(), "never")},
 		{"last used", cmp.Or(cli.UsedHour(t.LastUsed), "never (not counting the last minute)")},
 		{"previous", previous}, {"given to", t.givenTo()},

@@ -1,0 +1,115 @@
+package security
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strings"
+
+	"jeton/fsm"
+	"jeton/internal/fanout"
+	"jeton/internal/filecompare"
+	"jeton/internal/text/shell"
+	"jeton/security/account"
+)
+
+// A node's files can have the name of a replicated token, user or role, because the offline tools cannot see the
+// cluster. The entry in the file then outlives every change of the replicated record.
+
+// NameInFileError refuses to create a token, user or role whose name is in the answering node's files.
+type NameInFileError struct{ Name, File, Node, Remedy string }
+
+func (e *NameInFileError) Error() string {
+	return fmt.Sprintf("[%s] is already in the file %s on %s, and nothing was changed: choose a different name, or first %s there", e.Name, e.File, e.Node, e.Remedy)
+}
+
+// checkNewUser refuses to create a user that this node's file has. An existing user can still be changed.
+func (s *Service) checkNewUser(ctx context.Context, name string) error {
+	if _, inFile := s.directory.fileUser(name); !inFile {
+		return nil
+	}
+	state, err := s.Fresh(ctx)
+	if err != nil {
+		return err
+	}
+	if _, exists := state.User(name); exists {
+		return nil
+	}
+	return &NameInFileError{name, filecompare.Users, s.peers.Self().Name, removal(filecompare.Users, name)}
+}
+
+// checkNewRole is checkNewUser for a role. fresh returns the state in which it may exist.
+func (s *Service) checkNewRole(ctx context.Context, name string, fresh func(context.Context) (*fsm.State, error)) error {
+	if _, inFile := s.directory.fileRoles.Current().Lookup(name); !inFile {
+		return nil
+	}
+	state, err := fresh(ctx)
+	if err != nil {
+		return err
+	}
+	if _, exists := state.Role(name); exists {
+		return nil
+	}
+	return &NameInFileError{name, filecompare.Roles, s.peers.Self().Name, removal(filecompare.Roles, name)}
+}
+
+// removal says how to take a user or a role out of its file.
+func removal(file, name string) string {
+	if file == filecompare.Users {
+		return "run `" + shell.CommandWithFlags("jeton users userdel", "", name) + "`"
+	}
+	return "remove it from that file"
+}
+
+// maxNamesakes keeps the header of a bulk deletion short.
+const maxNamesakes = 5
+
+// reportNamesakes follows a request that takes access away from users or roles. It reports the nodes whose file has
+// one of the names, or may have. The node asks, and not its caller, whose own credential may be invalid by now.
+func (s *Service) reportNamesakes(ctx context.Context, file string, names ...string) {
+	report := reportOf(ctx)
+	if report == nil || len(names) == 0 {
+		return
+	}
+	timeout := AskTimeout
+	if c, revoked := report.Confirmation(); revoked && c.Confirmed < c.Members {
+		timeout = unreachableTimeout
+	}
+	responses := fanout.Ask[filecompare.Digests](ctx, s.peers.Ask, timeout, filecompare.Topic, []byte(rand.Text()))
+	var sentences []string
+	for _, name := range names {
+		var nodes []string
+		for _, r := range responses {
+			if r.Value.Files[file][name] != nil {
+				nodes = append(nodes, r.Name)
+			}
+		}
+		if nodes != nil && len(sentences) < maxNamesakes {
+			sentences = append(sentences, fmt.Sprintf("[%s] is in the file %s on %s, and still works there: %s on each of those nodes",
+				name, file, strings.Join(slices.Sorted(slices.Values(nodes)), ", "), removal(file, name)))
+		}
+	}
+	if missing := responses.Missing(); missing != nil {
+		sentences = append(sentences, fmt.Sprintf("%s did not answer, and may have the same name in the file %s: repeat this when all nodes answer",
+			strings.Join(slices.Sorted(slices.Values(missing)), ", "), file))
+	}
+	report.mu.Lock()
+	defer report.mu.Unlock()
+	report.namesakes = strings.Join(sentences, ". ")
+}
+
+// reportFileUser is reportNamesakes for a user. No file can have a reserved one.
+func (s *Service) reportFileUser(ctx context.Context, name string) {
+	if _, reserved := account.LookupReservedUser(name); !reserved {
+		s.reportNamesakes(ctx, filecompare.Users, name)
+	}
+}
+
+// Namesakes says where a user or role that the request has changed may still work, because of a node's files. It is
+// "" if there is no such node.
+func (r *Report) Namesakes() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.namesakes
+}
