@@ -39,7 +39,8 @@ func TestOnlyReplaceMovesRunningProcessesToADifferentCluster(t *testing.T) {
 				call()
 				production.admin.Succeeds("jeton fleet list", "guard", "proxy")
 				for _, s := range []*site{staging, production} {
-					if audit := s.admin.Succeeds("jeton audit -o json").Stdout; strings.Contains(audit, "authentication_failed") {
+					// The search is incomplete if a guard has left before its last report.
+					if audit := s.admin.Do("jeton audit -o json").Stdout; !strings.Contains(audit, "create_service_token") || strings.Contains(audit, "authentication_failed") {
 						t.Errorf("a cluster has received a token of the other:\n%s", audit)
 					}
 				}

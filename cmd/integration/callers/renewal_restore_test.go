@@ -57,7 +57,7 @@ func TestAHolderRepeatsTheRenewalThatARestoreForgot(t *testing.T) {
 
 		story.WantStatus(t, http.StatusOK, w.renewTo(old["stolen"], token.NewSecret()), "the first renewal after the restore")
 		testkit.WantIn(t, renew(w, 1, "stolen"), "another holder")
-		if status := w.admin(t).Printed(0, "status"); !strings.Contains(status, "stolen has two holders") || strings.Contains(status, "plain has two holders") {
+		if status := w.admin(t).Status(); !strings.Contains(status, "stolen has two holders") || strings.Contains(status, "plain has two holders") {
 			t.Error(status)
 		}
 		w.admin(t).Must("token", "rotate", "shop/web/rotated-after")

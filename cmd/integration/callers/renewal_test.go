@@ -144,7 +144,7 @@ func twoHolders(t *testing.T, w world) {
 		t.Error("a second holder must change nothing")
 	}
 	testkit.WantIn(t, w.admin(t).Printed(0, "token", "inspect", "--value-file", copied), "this secret was renewed from 127.0.0.1:")
-	status := w.admin(t).Printed(0, "status")
+	status := w.admin(t).Status()
 	testkit.WantIn(t, status, "shop/web/copied has two holders: it was renewed from 127.0.0.1:", "second renewal from 127.0.0.1:")
 	if strings.Contains(status+w.admin(t).Printed(0, "token", "list", "shop/web"), "the previous secret of shop/web/copied") {
 		t.Error("the second holder is to be given the new value")
@@ -304,7 +304,7 @@ func TestARestoredTokenRenewsWithinTheLongestLifetime(t *testing.T) {
 		if days := dueInDays(other); days != 15 {
 			t.Errorf("the restored token is due in %v days", days)
 		}
-		if status := w.admin(t).Printed(0, "status"); strings.Contains(status, "shop/web/t") {
+		if status := w.admin(t).Status(); strings.Contains(status, "shop/web/t") {
 			t.Errorf("a token that renews itself needs no attention: %s", status)
 		}
 		// The next value lasts ten days, and must not be due before this one has expired.

@@ -50,7 +50,8 @@ func TestStatusAndHealthAnswerNoWithoutAMajority(t *testing.T) {
 		}
 		testkit.Eventually(t, "a red cluster", func() bool { return admin.Do("health"+detailed).Code == exit.No })
 		admin.Exits(exit.No, "status"+detailed, "critical")
-		admin.Succeeds("status", "critical")
+		admin.Exits(exit.Failed, "status", "critical")
+		admin.Exits(exit.Failed, "health", "red")
 	})
 }
 
@@ -61,10 +62,14 @@ func TestWhatLacksTheReportOfANodeIsIncomplete(t *testing.T) {
 		admin := commandtest.OperatorAt(t, c.Leader()).WithAccounts("shop/web")
 		admin.Must("service", "create", "shop/orders", "--rule", "web: accounts=shop/web")
 		c.Follower().Stop()
-		for _, line := range []string{"audit", "fleet list", "account show shop/web", "service list", "service show shop/orders", "service callers shop/orders",
-			"service rules shop", "service suggest shop/orders", "token inspect shop/web --all-nodes", "token list --imported"} {
-			admin.Succeeds(line)
-			admin.Exits(exit.Uncertain, line+detailed)
+		for _, list := range []string{"audit", "fleet list", "service list", "service callers shop/orders", "service rules shop", "service suggest shop/orders",
+			"token inspect shop/web --all-nodes", "token list --imported"} {
+			admin.Exits(exit.Failed, list)
+			admin.Exits(exit.Uncertain, list+detailed)
+		}
+		for _, record := range []string{"account show shop/web", "service show shop/orders"} { // scripts test with them whether it exists
+			admin.Succeeds(record)
+			admin.Exits(exit.Uncertain, record+detailed)
 		}
 	})
 }

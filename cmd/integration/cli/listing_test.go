@@ -39,6 +39,7 @@ func TestAListMayBeLongerThanAnyOtherResponse(t *testing.T) {
 		"GET " + story.Credentials:            `{"tokens":{` + repeated(n, `"n%05d":{}`) + `}}`,
 		"GET /_security/user":                 `{` + repeated(n, `"n%05d":{"username":"n%05[1]d","full_name":"`+strings.Repeat("x", maxAnswer/n)+`"}`) + `}`,
 		"GET /_jeton/facts":                   greenFacts,
+		"GET /_security/service":              `{}`,
 	})
 	for _, line := range []string{"token list", "token list elastic/fleet-server", "token inspect elastic/fleet-server", "user list"} {
 		if o := a.Run(t, strings.Fields(line)...); o.Code != exit.OK || strings.Count(o.Stdout, "\n") != 1+n || !strings.Contains(o.Stdout, "n10000") {
@@ -79,7 +80,7 @@ func TestServicesAreListedAlthoughTheirActivityDoesNotArrive(t *testing.T) {
 		for _, format := range []string{"text", "json"} {
 			began := time.Now()
 			o := a.Run(t, "service", "list", "-o", format)
-			if o.Code != exit.OK || !strings.Contains(o.Stdout, "unknown") || !strings.Contains(o.Stderr, "no response arrived") || time.Since(began) > 20*time.Second {
+			if o.Code != exit.Failed || !strings.Contains(o.Stdout, "unknown") || !strings.Contains(o.Stderr, "no response arrived") || time.Since(began) > 20*time.Second {
 				t.Errorf("after %s: %+v", time.Since(began), o)
 			}
 		}

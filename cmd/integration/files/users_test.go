@@ -121,7 +121,7 @@ func TestPasswordsHaveAMinimumLengthAndAMaximumForBcrypt(t *testing.T) {
 	u := newUserTool(t)
 	short := "ERROR: Invalid password...passwords must be at least [6] characters long, with exit code 65"
 	u.run("useradd", "jane", "-p", "12345").Expect(t, exit.Data, "", short)
-	u.run("useradd", "jane", "-p", "").Expect(t, exit.Data, "", short)
+	u.run("useradd", "jane", "-p", "").Expect(t, exit.Usage, "", "--password is empty")
 	u.run("useradd", "jane", "-p", "äöüäö").Expect(t, exit.Data, "", short)
 	u.run("useradd", "jane", "-p", "äöüäöü").Expect(t, exit.OK, "", "")
 

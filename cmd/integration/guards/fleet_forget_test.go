@@ -37,7 +37,7 @@ func TestTheOwnerDeclaresALostGuardDead(t *testing.T) {
 		s.wantNoWarning()
 		s.wantQuiet()
 		s.wantFleet("guard shop/orders connected", "guard shop/orders forgotten")
-		testkit.WantIn(s.T, s.Printed(0, "status"), "note: for another 59m", "by shop")
+		testkit.WantIn(s.T, s.Status(), "note: for another 59m", "by shop")
 		testkit.WantIn(s.T, s.as("shop").Printed(0, "fleet", "list"), "forgotten by shop")
 		testkit.WantIn(s.T, s.Printed(0, "audit", "--action", "forget_instance", "-o", "json"), `"shop"`, forget[2])
 	})
@@ -128,7 +128,7 @@ func TestAnAdministratorEndsTheWarningsAfterARecovery(t *testing.T) {
 			s.Must(s.remedy("the removed node")...)
 		}
 		s.wantNoWarning()
-		testkit.WantIn(s.T, s.Printed(0, "status"), "note: for another 23h59m", "the previous cluster by elastic")
+		testkit.WantIn(s.T, s.Status(), "note: for another 23h59m", "the previous cluster by elastic")
 	})
 }
 
@@ -139,7 +139,7 @@ func TestEndingTheWarningsDoesNotHideAnAbsenceThatNobodyHasSeen(t *testing.T) {
 		time.Sleep(lostAfter)
 		s.Must(s.remedy("revocations warn")...)
 		time.Sleep(absentAfter)
-		testkit.WantIn(s.T, s.Printed(0, "status"), "as declared")
+		testkit.WantIn(s.T, s.Status(), "as declared")
 		testkit.WantIn(s.T, s.Printed(0, s.remedy("shop/orders has no guard")...), "no longer reported")
 		s.wantOnlyUnasked()
 	})

@@ -198,7 +198,7 @@ func breakAndRepair(t *testing.T, estates []brokenEstate) {
 // followToRunbook checks that the text of jeton status and the alert lead to the same remedy.
 func (e *estate) followToRunbook(broken brokenEstate) {
 	e.Helper()
-	runbook := commandtest.RunbookOfFinding(e.T, e.Printed(0, "status"), broken.title)
+	runbook := commandtest.RunbookOfFinding(e.T, e.Status(), broken.title)
 	if broken.runbook == "" || !strings.Contains(runbook, broken.runbook) {
 		e.Errorf("the runbook lacks the remedy %q:\n%s", broken.runbook, runbook)
 	}
@@ -220,7 +220,7 @@ func TestAStandingRefusalFadesAndHidesNoNewRefusal(t *testing.T) {
 
 		time.Sleep(reason.RecentTime)
 		e.wantWell()
-		testkit.WantIn(e.T, e.Printed(0, "status"), "note: service shop/orders refused calls of shop/web")
+		testkit.WantIn(e.T, e.Status(), "note: service shop/orders refused calls of shop/web")
 		if strings.Contains(e.page("services?show=refusing"), orders+" ") {
 			e.Error("the console still lists the service as refusing")
 		}
@@ -233,7 +233,7 @@ func TestAStandingRefusalFadesAndHidesNoNewRefusal(t *testing.T) {
 		testkit.WantIn(e.T, e.wantFirst(finding.Critical, noRule, finding.Refusing).Cause, "GET /admin/…, GET /invoices/…")
 		e.enter("service update shop/orders --rule 'invoices: accounts=shop/web paths=/invoices'")
 		e.wantFirst(finding.Warning, noRule, finding.Refusing)
-		if other := e.as("billing").Printed(0, "status", "-o", "json"); strings.Contains(other, "shop/") {
+		if other := e.as("billing").Status("-o", "json"); strings.Contains(other, "shop/") {
 			e.Errorf("a different team sees:\n%s", other)
 		}
 
@@ -410,13 +410,13 @@ func (e *estate) compareLimitedViews() {
 // compareOverviews returns the report of status -o json, after checking that status and the overview show it.
 func (e *estate) compareOverviews(wellHeadline string) (r finding.Report) {
 	e.Helper()
-	if err := json.Unmarshal([]byte(e.Printed(0, "status", "-o", "json")), &r); err != nil {
+	if err := json.Unmarshal([]byte(e.Status("-o", "json")), &r); err != nil {
 		e.Fatal(err)
 	}
 	if !slices.IsSortedFunc(r.Findings, func(a, b finding.Finding) int { return a.Severity.Compare(b.Severity) }) || len(e.attention()) != len(r.Findings.Urgent()) {
 		e.Fatalf("the findings are out of order, or differ from attention: %+v", r)
 	}
-	status := e.Printed(0, "status")
+	status := e.Status()
 	if first, _, _ := strings.Cut(status, "\n"); strings.Contains(first, "green") && len(r.Findings.Of(finding.Critical)) > 0 {
 		e.wantInOrder(first, "critical", "green")
 	}

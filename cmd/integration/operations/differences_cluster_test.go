@@ -46,8 +46,8 @@ func TestBothSidesNameTheSecondClusterThatALostDiskStarted(t *testing.T) {
 		w.measures(survivor, otherClusterSeen, 1, 1)
 		runbook, rule := commandtest.RunbookOfAlert(t, "JetonSecondCluster")
 		testkit.WantIn(t, rule, otherClusterSeen+" == 1", "severity: critical")
-		testkit.WantIn(t, commandtest.RunbookOfFinding(t, commandtest.Admin(t, lost.URL()).Must("status"), "there is a second cluster"), runbook, "recovery.md#a-second-cluster")
-		testkit.WantIn(t, commandtest.RunbookOfFinding(t, commandtest.Admin(t, survivor.URL()).Must("status"), "node0 is unreachable"), "recovery.md#a-second-cluster")
+		testkit.WantIn(t, commandtest.RunbookOfFinding(t, commandtest.Admin(t, lost.URL()).Status(), "there is a second cluster"), runbook, "recovery.md#a-second-cluster")
+		testkit.WantIn(t, commandtest.RunbookOfFinding(t, commandtest.Admin(t, survivor.URL()).Status(), "node0 is unreachable"), "recovery.md#a-second-cluster")
 		for _, n := range w.Nodes[1:] {
 			if log := w.machine(n.Name).log.String(); strings.Contains(log, "expects one of its members") {
 				t.Errorf("%s takes itself for the second cluster:\n%s", n.Name, log)

@@ -19,6 +19,9 @@ const fleetServer = "elastic/fleet-server"
 func (w *world) command(n *nodetest.Node, stdin string, args ...string) string {
 	w.t.Helper()
 	admin := commandtest.Admin(w.t, n.URL()).With("JETON_PATH_CONF=" + story.ConfigOf(n, ""))
+	if args[0] == "status" {
+		return strings.Join(strings.Fields(admin.Status(args[1:]...)), " ")
+	}
 	return strings.Join(strings.Fields(admin.Input(stdin).Printed(0, args...)), " ")
 }
 

@@ -18,8 +18,7 @@ func TestReportsCallADeadNodeOnlyUnreachable(t *testing.T) {
 
 		admin := commandtest.Admin(t, leader.URL())
 		synonym := regexp.MustCompile(`silent|not respond|not answer|no answer`)
-		for _, command := range [][]string{{"status"}, {"health"}, {"node", "list"}} {
-			text := admin.Must(command...)
+		for command, text := range map[string]string{"status": admin.Status(), "health": admin.Must("health"), "node list": admin.Must("node", "list")} {
 			if word := synonym.FindString(text); word != "" {
 				t.Errorf("jeton %v says %q:\n%s", command, word, text)
 			}

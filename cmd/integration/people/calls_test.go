@@ -158,7 +158,7 @@ func TestTheLossOfANodeClosesNoStreamAndDisablingWarnsAboutNothing(t *testing.T)
 		case <-time.After(guardtest.SeveralRechecks):
 			s.Error("the stream is open a second after the revocation")
 		}
-		if callers := s.admin.Printed(0, "service", "callers", orders); !story.LineWith(callers, "oidc:ann@example.com#", "account_disabled") {
+		if callers := s.admin.Printed(1, "service", "callers", orders); !story.LineWith(callers, "oidc:ann@example.com#", "account_disabled") {
 			s.Errorf("the callers are:\n%s", callers)
 		}
 	})

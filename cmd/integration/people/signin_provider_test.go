@@ -311,7 +311,7 @@ func (c company) newSecret(t *testing.T) {
 	wantRefused(t, b, signIn(t, b), http.StatusForbidden, "invalid_client")
 	save("")
 	wantRefused(t, b, signIn(t, b), http.StatusForbidden, "jeton status")
-	c.admin(t).Begin("status").Ends(0, "at node2: setting ["+signintest.Prefix+"rp.client_secret_file]", "is empty")
+	c.admin(t).Begin("status").Ends(1, "at node2: setting ["+signintest.Prefix+"rp.client_secret_file]", "is empty")
 	save("\ufeffthe new one\r\n")
 	signIn(t, b).Refresh(t)
 }

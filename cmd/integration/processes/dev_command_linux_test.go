@@ -86,7 +86,7 @@ func TestDevRunsACommandAndEndsAsItDoes(t *testing.T) {
 	p.run("--", "./shop.yml").want(126, "", "cannot run the command")
 	p.run("-f", "shop.yml", "--").want(64, "", "the command after -- is missing")
 	p.run("-f", "shop.yml", "make", "test").want(64, "", "-- before a command")
-	p.run("-f", "", "--", "true").want(64, "", "name a file")
+	p.run("-f", "", "--", "true").want(64, "", "--file is empty")
 }
 
 func TestDevRefusesBadFilesBeforeTheCommandStarts(t *testing.T) {

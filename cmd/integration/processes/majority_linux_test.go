@@ -378,8 +378,11 @@ func (o *outage) try(s server, id blockID) programtest.Outcome {
 // run types a block that must succeed, and returns its output.
 func (o *outage) run(s server, id blockID) string {
 	o.t.Helper()
-	result := o.try(s, id)
-	if result.Code != 0 {
+	result, want := o.try(s, id), 0
+	if strings.Contains(result.Stdout, "  critical: ") { // a finding of jeton status
+		want = 1
+	}
+	if result.Code != want {
 		o.t.Fatalf("on %s, step %d fails:\n%s\n%s", s.Name, id.step, o.blocks[id].commands, result.Text())
 	}
 	return result.Stdout

@@ -74,7 +74,7 @@ func (s *site) wantOnlyYellow(outlier *nodetest.Node) {
 	}
 	runbook, rule := commandtest.RunbookOfAlert(s.t, "JetonStateDiffers")
 	testkit.WantIn(s.t, rule, "jeton_state_differs == 1", "severity: critical")
-	status := commandtest.Admin(s.t, s.Leader().URL()).Must("status")
+	status := commandtest.Admin(s.t, s.Leader().URL()).Status()
 	testkit.WantIn(s.t, commandtest.RunbookOfFinding(s.t, status, "the state of "+outlier.Name+" differs"), runbook, "damage.md#the-states-differ")
 	time.Sleep(10 * time.Second)
 	if s.log.Count("is damaged") > 0 {

@@ -26,7 +26,7 @@ func TestCommandsNameTheServiceOfAGuardThatHasVanished(t *testing.T) {
 		const warning = "warning: a guard of shop/catalog is unreachable, and may still allow the revoked access until "
 		w.Prints(w.Do("token revoke shop/web t"), 0, warning)
 		w.Prints(w.Do("token revoke shop/web t"), 1, warning)
-		w.Prints(w.Do("status"), 0, "about the guard of shop/catalog", "jeton fleet forget")
+		w.Prints(w.Do("status"), 1, "about the guard of shop/catalog", "jeton fleet forget")
 
 		w.Node.Do(http.MethodPut, "/_cluster/settings", `{"persistent":{"auth.consistency":"quorum"}}`)
 		w.Prints(w.Do("service create shop/late --outage 1h"), 0, "[outage] has no effect")

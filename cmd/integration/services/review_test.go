@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -172,10 +173,10 @@ func (c company) isToldWhatIsMissing(t *testing.T) {
 	for _, n := range c.Nodes {
 		if n != c.node && n != c.Leader() {
 			n.Drop()
-			rules, _ := c.jeton(t, "service rules */* -o csv")
-			hasRow(t, rules, "service=bank/ledger", "rule=reports", "usage=unknown", "complete=false")
-			table, note := c.jeton(t, "service rules bank/ledger")
-			if !story.LineWith(table, "reports", "unknown") || !story.LineWith(table, "web", "or later") || !strings.Contains(note, "INCOMPLETE") {
+			oncall := commandtest.Admin(t, c.node.URL()).As("oncall", "a-long-password")
+			hasRow(t, oncall.Exits(exit.Failed, "service rules */* -o csv").Stdout, "service=bank/ledger", "rule=reports", "usage=unknown", "complete=false")
+			o := oncall.Exits(exit.Failed, "service rules bank/ledger")
+			if table, note := o.Stdout, o.Stderr; !story.LineWith(table, "reports", "unknown") || !story.LineWith(table, "web", "or later") || !strings.Contains(note, "INCOMPLETE") {
 				t.Errorf("the warning is %q, and the table is\n%s", note, table)
 			}
 			callers, warning := c.jeton(t, "service callers */* -o csv")

@@ -147,8 +147,8 @@ func TestAChangeSaysWhomItCutsOff(t *testing.T) {
 		w.Must("service", "create", "shop/orders", "--replace", "--rule", "web: accounts=shop/web")
 
 		cluster.Follower().Stop()
-		w.Prints(w.Do("service callers shop/orders"), exit.OK, "INCOMPLETE")
-		w.Prints(w.Do("service suggest shop/orders"), exit.OK, "# The counts begin", "INCOMPLETE")
+		w.Prints(w.Do("service callers shop/orders"), exit.Failed, "INCOMPLETE")
+		w.Prints(w.Do("service suggest shop/orders"), exit.Failed, "# The counts begin", "INCOMPLETE")
 		w.Prints(w.Do("service delete shop/orders"), exit.OK, cutOff("shop/web", "this"), "did not report", "was deleted")
 	})
 }

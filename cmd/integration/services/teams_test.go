@@ -65,7 +65,7 @@ func TestAuditGathersTheEventsOfAllNodes(t *testing.T) {
 			var result struct {
 				Events []struct{ Node, Sentence string }
 			}
-			if err := json.Unmarshal([]byte(second.Must("audit", "--account", "apps/ci", "--token-name", "build", "--since", "1h", "-o", "json")), &result); err != nil {
+			if err := json.Unmarshal([]byte(second.Exits(1, "audit --account apps/ci --token-name build --since 1h -o json", "has no audit log").Stdout), &result); err != nil {
 				return err
 			}
 			got := ""

@@ -65,7 +65,7 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		done("issuer create own --issuer-url "+issuer.URL+" --allow-private-addresses", "own was created\n", "warning: the leader")
 		fails("issuer refresh own", "signed by an unknown authority")
 		shows("issuer show own", "keys         missing\n", "--ca-file")
-		shows("status", "issuer own has no usable keys")
+		admin.Exits(exit.Failed, "status", "issuer own has no usable keys")
 		admin.Must("issuer", "create", "own", "--replace", "--ca-file", ca)
 		done("issuer refresh own", "own was refreshed\n", "")
 		shows("issuer list", "pasted  2", "fresh   0")

@@ -159,7 +159,7 @@ func TestAListOfUnusedTokensNamesTheNodesThatItMisses(t *testing.T) {
 		w, stopped := commandtest.OperatorAt(t, c.Leader()).WithAccounts("shop/web"), c.Follower()
 		stopped.Stop()
 		for _, filter := range []string{"", "shop/web", "--created-by elastic", "--imported"} {
-			if got := w.Do("token list --unused 1h " + filter); got.Code != exit.OK || strings.Count(got.Stderr, "no answer from "+stopped.Name) != 1 {
+			if got := w.Do("token list --unused 1h " + filter); got.Code != exit.Failed || strings.Count(got.Stderr, "no answer from "+stopped.Name) != 1 {
 				t.Errorf("%s: %+v", filter, got)
 			}
 		}

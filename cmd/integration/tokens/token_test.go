@@ -92,6 +92,7 @@ func TestTokenListShowsTimes(t *testing.T) {
 	a := commandtest.NewStub(t, map[string]string{
 		"GET " + story.Credentials: fmt.Sprintf(`{"tokens":{"old":{"creation":1,"expiration":%d,"last_used":%d},"young":{"creation":1,"expiration":%d,"previous_secret_valid_until":%d}}}`,
 			at("2020-01-02 03:04"), at("2020-01-01 10:00"), at("2120-01-02 03:04"), at("2119-05-06 07:08")),
+		"GET /_security/service":              `{}`,
 		"GET /_security/service/_credentials": `{"credentials":[{"service_account":"apps/ci","name":"a","creation":1},{"service_account":"apps/cron","name":"b","creation":1}]}`,
 	})
 	a.Run(t, "token", "list", "elastic/fleet-server").Expect(t, exit.OK, ""+
@@ -103,7 +104,7 @@ func TestTokenListShowsTimes(t *testing.T) {
 		"apps/ci/a    all    -        -          -                      -\n" +
 		"apps/cron/b  all    -        -          -                      -\n"
 	a.Run(t, "token", "list").Expect(t, exit.OK, all, "")
-	if got := a.LastRequest(); got != "GET /_security/service/_credentials" {
+	if got := a.LastRequest(); got != "GET /_security/service" { // for the file tokens
 		t.Errorf("asked %s", got)
 	}
 	a.Run(t, "token", "list", "--unused", "90d").Expect(t, exit.OK, all, "")
@@ -148,7 +149,7 @@ func TestInspectShowsAllNodesSideBySide(t *testing.T) {
  {"name":"node1","http_address":"` + address(node1) + `"},{"name":"node2","http_address":"127.0.0.1:1"}]}`
 
 	o := node0.Run(t, "token", "inspect", "elastic/fleet-server", "--all-nodes")
-	o.Expect(t, exit.OK, ""+
+	o.Expect(t, exit.Failed, ""+
 		"TOKEN     TYPE     node0  node1  node2\n"+
 		"a         cluster  yes    yes    ?\n"+
 		"b         cluster  -      yes    ?\n"+

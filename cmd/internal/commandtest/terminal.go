@@ -1,6 +1,7 @@
 package commandtest
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -85,6 +86,20 @@ func (at Terminal) Value(args ...string) string {
 	at.Helper()
 	return strings.TrimSpace(at.Must(args...))
 }
+
+// Status runs `jeton status`, which must fail exactly if it reports a critical finding or a part that it could not
+// read. It returns the report.
+func (at Terminal) Status(flags ...string) string {
+	at.Helper()
+	o, code := at.Jeton(append([]string{"status"}, flags...)...), exit.OK
+	if failingReport.MatchString(o.Stdout) {
+		code = exit.Failed
+	}
+	at.Has(o, code)
+	return o.Stdout
+}
+
+var failingReport = regexp.MustCompile(`critical: |"critical"|were not checked: `)
 
 // Do runs a command line, and checks nothing. Arguments that contain spaces go into more.
 func (at Terminal) Do(line string, more ...string) Outcome {
