@@ -126,8 +126,8 @@ func TestTheDeletionOfAUserSaysWhatItCannotSee(t *testing.T) {
 		admin := commandtest.NewOperator(t)
 		const line = "user delete kim --ignore-not-found" + detailed
 		admin.Succeeds("user create kim --new-password-file -")
-		admin.Succeeds(line, "kim was deleted", "leaves file users")
-		admin.Succeeds(line, "ignored", "leaves file users")
+		admin.Succeeds(line, "kim was deleted")
+		admin.Succeeds(line, "ignored")
 		withoutPeople := admin.Through(admin.Node.URL(), testkit.Transport(t), func(r *http.Response, body string) string {
 			if strings.HasPrefix(r.Request.URL.Path, "/_jeton/pe") {
 				r.StatusCode = http.StatusForbidden

@@ -99,7 +99,7 @@ func TestCommandsKeepTheFieldsOfANewerRelease(t *testing.T) {
 	defer node.Close()
 	for line, want := range map[string]string{
 		"account disable a/b":                          `{"enabled":false,` + newer + `,"roles":[]}`,
-		"account create a/b --replace --description d": `{"description":"d",` + newer + `,"roles":[]}`,
+		"account create a/b --replace --description d": `{"description":"d","enabled":true,` + newer + `,"roles":[]}`,
 		"trust create a/b/t --replace --single-use":    `{"issuer":"i",` + newer + `,"single_use":true}`,
 		"issuer create i --replace --audience a":       `{"audience":"a","jwks":{},` + newer + `}`,
 	} {
