@@ -159,7 +159,7 @@ func TestTheWholeLifeOfAUserManagedServiceAccount(t *testing.T) {
 	withEachClient(t, func(t *testing.T, l life) {
 		const namespace, service, principal, name = "apps", "worker", "apps/worker", "token1"
 		const path = "/_security/service/apps/worker"
-		const enabled, disabled = `{"roles":["watcher"]}`, `{"roles":["watcher"],"enabled":false}`
+		const enabled, disabled = `{"roles":["watcher"],"enabled":true}`, `{"roles":["watcher"],"enabled":false}`
 		l.admin[0].putRole("watcher", role{Cluster: []string{"monitor"}}).is(t, roleAnswer{created{true}})
 		perform[created](t, l.admin[0], http.MethodPut, path, enabled).is(t, created{true})
 		made := l.admin[1].createServiceToken(namespace, service, name).must(t)
