@@ -238,7 +238,7 @@ func TestAGuardWhoseOwnTokenIsRevokedStillConfirms(t *testing.T) {
 		story.Must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[],"enabled":false}`)
 		g.wantStatus(http.StatusUnauthorized, "/", itself)
 
-		story.Must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[]}`)
+		story.Must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[],"enabled":true}`)
 		g.await("a session", func(s client.GuardStatus) bool { return s.Err == nil })
 		if guards := story.Must(t, c.Nodes[0], http.MethodGet, "/_jeton/guards", "").Body; strings.Contains(guards, "suspended_until") {
 			t.Errorf("the node has waited out the guard's lease: %s", guards)
