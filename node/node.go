@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -168,7 +167,7 @@ func (n *Node) start(ctx context.Context) error {
 	}
 	// Create the directory here so that the server owns it: tools that edit files in
 	// it may run as another user. An existing one may be read-only.
-	if err := os.MkdirAll(n.opts.ConfigDir, 0o700); err != nil {
+	if err := localfile.MkdirAll(n.opts.ConfigDir); err != nil {
 		n.log.Debug("cannot create the config directory", "error", err)
 	}
 	n.files = tokenfile.OpenOn(n.opts.Machine, filepath.Join(n.opts.ConfigDir, "service_tokens"), n.log)

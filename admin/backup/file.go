@@ -46,7 +46,7 @@ func WriteFile(path string, replace bool, fill func(io.Writer) error) (meta Meta
 		return Meta{}, 0, fmt.Errorf("%s is not a regular file, and is not replaced", path)
 	}
 	removeAbandoned(filepath.Dir(path))
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*.tmp") // exclusive, 0600, random
+	f, err := localfile.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*.tmp") // exclusive, 0600, random
 	if err != nil {
 		return Meta{}, 0, err
 	}

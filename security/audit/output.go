@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"jeton/internal/system/fsync"
+	"jeton/internal/system/localfile"
 )
 
 // file is the part of *os.File that output uses.
@@ -49,7 +50,7 @@ func openFile(path string) (file, fs.FileInfo, error) {
 	if err := remakeDir(filepath.Dir(path)); err != nil {
 		return nil, nil, err
 	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	f, err := localfile.OpenLog(path)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -66,12 +67,12 @@ func remakeDir(dir string) error {
 	if _, err := os.Stat(filepath.Dir(dir)); err != nil {
 		return err
 	}
-	return os.MkdirAll(dir, 0o700)
+	return localfile.MkdirAll(dir)
 }
 
 // tryOpen opens the file, unless it is a pipe, which could block.
 func (o *output) tryOpen() error {
-	if err := os.MkdirAll(filepath.Dir(o.path()), 0o700); err != nil {
+	if err := localfile.MkdirAll(filepath.Dir(o.path())); err != nil {
 		return err
 	}
 	if info, err := os.Stat(o.path()); err == nil && !info.Mode().IsRegular() {

@@ -10,10 +10,7 @@ import (
 // only this program uses. If it returns nil, the directory survives a power cut. It removes
 // the temporary files of killed Writes.
 func MkdirPrivate(path string) error {
-	if err := os.MkdirAll(path, 0o700); err != nil {
-		return err
-	}
-	if err := os.Chmod(path, 0o700); err != nil {
+	if err := makePrivate(path); err != nil {
 		return err
 	}
 	if err := removeTemporary(path, "."); err != nil {

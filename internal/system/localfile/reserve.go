@@ -42,7 +42,7 @@ func Reserve(path string, hasSecret bool) (*Reserved, error) {
 		return nil, cause(err)
 	}
 	// Not .tmp, which other writers remove as leftovers.
-	f, err := os.CreateTemp(filepath.Dir(target), "."+filepath.Base(target)+".*.new") // exclusive, 0600, random
+	f, err := CreateTemp(filepath.Dir(target), "."+filepath.Base(target)+".*.new") // exclusive, 0600, random
 	if err != nil {
 		return nil, fmt.Errorf("no file can be created in %s: %w", filepath.Dir(target), cause(err))
 	}

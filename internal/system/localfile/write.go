@@ -103,7 +103,7 @@ func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, 
 		return false, err
 	}
 	dir, name := filepath.Dir(target), filepath.Base(target)
-	f, err := os.CreateTemp(dir, "."+name+".*.tmp") // exclusive, 0600, random
+	f, err := CreateTemp(dir, "."+name+".*.tmp") // exclusive, 0600, random
 	if err != nil && orInPlace {
 		return false, overwriteUnlessNew(target, data, err)
 	}
@@ -164,7 +164,7 @@ func CheckReplaceable(path string) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(filepath.Dir(target), "."+filepath.Base(target)+".*.tmp")
+	f, err := CreateTemp(filepath.Dir(target), "."+filepath.Base(target)+".*.tmp")
 	if err != nil {
 		return cannotCreateIn(filepath.Dir(target), err)
 	}
@@ -188,7 +188,7 @@ func CheckWritable(path string) error {
 	if errors.Is(err, syscall.EROFS) {
 		return err
 	}
-	if f, err = os.CreateTemp(filepath.Dir(target), "."+filepath.Base(target)+".*.tmp"); err == nil {
+	if f, err = CreateTemp(filepath.Dir(target), "."+filepath.Base(target)+".*.tmp"); err == nil {
 		return errors.Join(f.Close(), os.Remove(f.Name()))
 	}
 	if e, ok := errors.AsType[*fs.PathError](err); ok {

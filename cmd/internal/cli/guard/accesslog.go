@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"jeton/cmd/internal/cli"
+	"jeton/internal/system/localfile"
 )
 
 // accessLog is where --access-log goes. It drops lines rather than block a request.
@@ -43,7 +44,7 @@ type logFile struct {
 
 // open switches to the file that has the path now. If it fails, the previous file stays in use.
 func (f *logFile) open() error {
-	file, err := os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	file, err := localfile.OpenLog(f.path)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -15,6 +14,7 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/errno"
+	"jeton/internal/system/localfile"
 	"jeton/node/settings"
 )
 
@@ -265,10 +265,10 @@ func ownSettings(home string, httpPort, transportPort int) string {
 
 // writeDevSettings creates a config directory that also works with 'jeton start'.
 func writeDevSettings(file, text string) error {
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+	if err := localfile.MkdirAll(filepath.Dir(file)); err != nil {
 		return err
 	}
-	return os.WriteFile(file, []byte(text), 0o600)
+	return localfile.Write(file, []byte(text))
 }
 
 // devPorts is the value of --http-port or --transport-port.

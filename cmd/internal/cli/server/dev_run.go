@@ -11,6 +11,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/apply"
 	"jeton/internal/system/errno"
+	"jeton/internal/system/localfile"
 )
 
 // devAttempts bounds the starts of a temporary cluster on free ports. A port is not reserved between the plan and
@@ -121,7 +122,7 @@ func (r *devRun) withCleanup(result, cleanup error) error {
 // devDirectory returns the directory of the cluster, and a function to call at the end.
 func devDirectory(data string) (dir string, remove func() error, err error) {
 	if data != "" {
-		return data, func() error { return nil }, os.MkdirAll(data, 0o700)
+		return data, func() error { return nil }, localfile.MkdirAll(data)
 	}
 	if dir, err = os.MkdirTemp("", "jeton-dev-"); err != nil {
 		err = fmt.Errorf("cannot create a temporary directory, name another with --data: %w", err)
