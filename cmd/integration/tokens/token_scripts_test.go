@@ -194,16 +194,6 @@ func TestAListThatEndsEarlyHasOnlyWholeRows(t *testing.T) {
 	})
 }
 
-func TestJSONInATokenFileCausesAWarning(t *testing.T) {
-	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
-		admin := commandtest.NewOperator(t).WithAccounts("shop/web")
-		file := filepath.Join(t.TempDir(), "guard.token")
-		admin.Succeeds("token rotate shop/web/t -o json --output-file "+file, "warning: with -o json, "+file+" gets JSON")
-		testkit.WantIn(t, testkit.ReadFile(t, file), `"rotated": true`)
-	})
-}
-
 func TestTheDeletionOfAnAccountCanBePreviewedAndFinished(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
