@@ -31,7 +31,7 @@ func TestARevocationDoesNotHideAFileTokenOfTheSameName(t *testing.T) {
 		warning := "warning: a file token named elastic/kibana/twin works on " + holder.Name
 		admin.Succeeds(create+detailed, warning)
 		admin.Succeeds("token show elastic/kibana/twin", warning)
-		admin.Succeeds(revoke, "was revoked", warning, "jeton service-tokens delete elastic/kibana twin")
+		admin.Exits(exit.Failed, revoke, "was revoked", warning, "jeton service-tokens delete elastic/kibana twin")
 		admin.Input(admin.Value(strings.Fields(create)...)).Exits(exit.Uncertain, "token revoke --value-file -"+detailed, "revoked on all nodes", warning)
 		admin.Succeeds(create)
 		admin.Exits(exit.Uncertain, revoke+detailed, "was revoked", warning)
@@ -46,7 +46,7 @@ func TestARevocationDoesNotHideAFileTokenOfTheSameName(t *testing.T) {
 		admin.Succeeds(revoke+" --ignore-not-found"+detailed, "ignored")
 
 		holder.Stop()
-		admin.Exits(exit.Failed, revoke+" --ignore-not-found", "1 of 3 nodes did not answer")
+		admin.Exits(exit.Failed, revoke+" --ignore-not-found", holder.Name+" did not answer")
 		admin.Exits(exit.Uncertain, "token list elastic/kibana"+detailed)
 		admin.WithAccounts("shop/web") // only built-in accounts have file tokens
 		admin.Succeeds("token list shop/web" + detailed)
