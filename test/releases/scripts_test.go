@@ -127,6 +127,7 @@ var intendedDifferences = []difference{
 	{lines: "token import keys.csv", code: 1},
 	{lines: "token create lab/web/json --output-file secret -o json", prints: `"name"`},
 	{lines: "token create lab/web/other --output-file keys.csv", code: 1},
+	{lines: "token create lab/web/busy --output-file first; token rotate lab/web/busy; whoami --token-file first; token rotate lab/web/busy", code: 1},
 	{lines: "token create lab/web/listed; token revoke --names-file listed.txt -o json", prints: `"skipped"`},
 	{lines: "account create lab/guests --description Gäste; export lab", prints: `G\u00e4ste`},
 	{lines: "account show lab/guests -o json", prints: `G\u00e4ste`},

@@ -57,13 +57,7 @@ The privilege manage_security changes accounts, tokens, services, users and role
 		if file != "" && len(applications) > 0 {
 			return cli.UsageErrorf("give --application or --file, not both")
 		}
-		if err := checkDelegationFlags(cmd, verb, delegation); err != nil {
-			return err
-		}
-		if file == "" && cmd.Flags().Changed("file") { // such as an unset variable
-			return cli.UsageErrorf("the value of --file is empty; name a file, or leave the flag out")
-		}
-		return nil
+		return checkDelegationFlags(cmd, verb, delegation)
 	}
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {

@@ -58,6 +58,7 @@ func (t *users) addCommand() *cobra.Command {
 	}
 	password.register(cmd)
 	cmd.Flags().StringVarP(&roles, "roles", "r", "", "`role` of the user; separate several by commas")
+	cli.AllowEmpty(cmd.Flags(), "roles")
 	return cmd
 }
 
@@ -130,6 +131,8 @@ func (t *users) rolesCommand() *cobra.Command {
 	}
 	cmd.Flags().StringVarP(&add, "add", "a", "", "`role` to add; separate several by commas")
 	cmd.Flags().StringVarP(&remove, "remove", "r", "", "`role` to remove; separate several by commas")
+	cli.AllowEmpty(cmd.Flags(), "add")
+	cli.AllowEmpty(cmd.Flags(), "remove")
 	return cmd
 }
 

@@ -48,6 +48,9 @@ shutting down. 'jeton status' says which of them need attention.`,
 			defer p.NoteNoMatch(selected)
 		}
 		defer p.WarnIncomplete(gaps(list))
+		if list.MissingNodes != nil {
+			p.MarkPartial()
+		}
 		return p.Print(output, list, func(w io.Writer) error { return writeList(w, list) })
 	})
 	return cmd
