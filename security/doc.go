@@ -55,7 +55,7 @@
 //
 // The remaining files support the node and the console:
 //
-//   - Requests to all nodes: ask.go, caches.go, files.go.
+//   - Requests to all nodes: ask.go, caches.go, files.go, namesakes.go.
 //   - Recording uses and purging expired records: upkeep.go.
 //   - What a form may offer: forms.go.
 //   - What the first release stored: firstrelease.go.

@@ -115,6 +115,8 @@ func (q *creatorSearch) leftToken(t *fsm.ServiceToken, current, previous bool) r
 	// Any rotation revokes the old value, so the current one can have its grace period. An awaited one has none.
 	if current || enrollment.Awaited {
 		entry.Remedy.Flags = strings.TrimSpace(entry.Remedy.Flags + " --grace 0")
+	} else { // ending the previous secret is the purpose, even if somebody uses it
+		entry.Remedy.Flags = strings.TrimSpace(entry.Remedy.Flags + " --yes")
 	}
 	var notes []string
 	switch {

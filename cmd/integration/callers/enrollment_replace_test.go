@@ -49,7 +49,7 @@ func TestOnlyReplaceMovesRunningProcessesToADifferentCluster(t *testing.T) {
 					t.Errorf("the guard has kept its outage time in the previous cluster:\n%s", said.Text())
 				}
 				staging.wantStatus(http.StatusUnauthorized, staging.file(dirs["shop/web/a"], "token"))
-				staging.admin.Succeeds("jeton audit -o json", "authentication_failed") // so the search above would have found such a token
+				testkit.WantIn(t, staging.admin.Do("jeton audit -o json").Stdout, "authentication_failed") // so the search above would have found such a token
 			})
 		})
 	}

@@ -430,22 +430,23 @@ func (e *estate) compareViews() finding.Report {
 	e.Helper()
 	time.Sleep(lostAfter) // guards report their calls every few seconds
 	r := e.compareOverviews("is well")
-	verdict, own := r.Services[orders], r.Findings.About(orders)
+	verdict, own, listCode := r.Services[orders], r.Findings.About(orders), 0
 	if i := slices.IndexFunc(r.Findings, func(f finding.Finding) bool { return f.Code == "node_unreachable" }); i >= 0 {
 		// A service's views do not know why a node is missing.
 		own = append(own, finding.Finding{Severity: finding.Warning, Title: r.Findings[i].Node + " did not report"})
+		listCode = 1
 	}
 	e.wantFindings(e.Printed(0, "service", "show", orders), string(verdict.State), own)
 	e.wantFindings(e.page("service?service="+orders), orders+" "+verdict.State.Phrase(), inWords(own))
 
 	first, second := "billing/ledger", orders
 	state := fmt.Sprintf(`"state": %q`, verdict.State)
-	e.wantInOrder(e.Printed(0, "service", "list", "-o", "json"), first, second, state)
+	e.wantInOrder(e.Printed(listCode, "service", "list", "-o", "json"), first, second, state)
 	testkit.WantIn(e.T, e.Printed(0, "service", "show", orders, "-o", "json"), state)
 	if verdict.Severity != "" {
 		first, second = second, first
 	}
-	e.wantInOrder(e.Printed(0, "service", "list"), first, string(r.Services[first].State), second, string(r.Services[second].State))
+	e.wantInOrder(e.Printed(listCode, "service", "list"), first, string(r.Services[first].State), second, string(r.Services[second].State))
 	e.wantInOrder(e.page("services"), first+" "+r.Services[first].State.Phrase(), second+" "+r.Services[second].State.Phrase())
 	return r
 }

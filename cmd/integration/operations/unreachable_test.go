@@ -23,7 +23,7 @@ func TestReportsCallADeadNodeOnlyUnreachable(t *testing.T) {
 				t.Errorf("jeton %v says %q:\n%s", command, word, text)
 			}
 		}
-		testkit.WantIn(t, admin.Must("status"), "voter  unreachable", "critical: "+dead.Name+" is unreachable")
+		testkit.WantIn(t, admin.Status(), "voter  unreachable", "critical: "+dead.Name+" is unreachable")
 		testkit.WantIn(t, admin.Must("node", "list"), "voter  unreachable")
 		testkit.WantIn(t, admin.Must("node", "list", "-o", "json"), `"state": "silent"`)
 	})

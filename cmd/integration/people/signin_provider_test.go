@@ -334,5 +334,5 @@ func (c company) providerDown(t *testing.T) {
 	b := c.provider.NewBrowser(t, public, follower)
 	wantRefused(t, b, signIn(t, b), http.StatusBadGateway, "HTTP status 503")
 	testkit.WantIn(t, b.Submit(public+"/_console/sign-in", url.Values{"username": {"elastic"}, "password": {c.Password}}).Text(), "Sign out")
-	c.admin(t).Begin("status").Ends(0, "cannot sign in through the provider at node2", "HTTP status 503")
+	c.admin(t).Begin("status").Ends(1, "cannot sign in through the provider at node2", "HTTP status 503")
 }

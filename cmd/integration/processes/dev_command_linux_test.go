@@ -270,7 +270,7 @@ func TestThePageOnDevelopingWorks(t *testing.T) {
 	r.typeIn(lastBlock(documented(t, page, "Develop by hand"), "console"))
 }
 
-func TestDevWarnsAboutItsSettings(t *testing.T) {
+func TestDevRefusesASettingWithoutEffect(t *testing.T) {
 	t.Parallel()
-	newProject(t).run("-E", "kubernetes.ca_config_map=ca", "--", "true").want(exit.OK, "", "without effect")
+	newProject(t).run("-E", "kubernetes.ca_config_map=ca", "--", "true").want(exit.Failed, "", "without effect")
 }

@@ -30,6 +30,6 @@ func TestCommandsNameTheServiceOfAGuardThatHasVanished(t *testing.T) {
 
 		w.Node.Do(http.MethodPut, "/_cluster/settings", `{"persistent":{"auth.consistency":"quorum"}}`)
 		w.Prints(w.Do("service create shop/late --outage 1h"), 0, "[outage] has no effect")
-		w.Prints(w.Do("status"), 0, "because auth.consistency is quorum: shop/catalog, shop/late")
+		w.Prints(w.Do("status"), 1, "because auth.consistency is quorum: shop/catalog, shop/late")
 	})
 }

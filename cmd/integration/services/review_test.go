@@ -179,11 +179,9 @@ func (c company) isToldWhatIsMissing(t *testing.T) {
 			if table, note := o.Stdout, o.Stderr; !story.LineWith(table, "reports", "unknown") || !story.LineWith(table, "web", "or later") || !strings.Contains(note, "INCOMPLETE") {
 				t.Errorf("the warning is %q, and the table is\n%s", note, table)
 			}
-			callers, warning := c.jeton(t, "service callers */* -o csv")
-			hasRow(t, callers, "service=shop/orders", "complete=false")
-			if !strings.Contains(warning, "the latest calls at "+n.Name+" are missing") {
-				t.Errorf("the warning is %q", warning)
-			}
+			callers := oncall.Exits(exit.Failed, "service callers */* -o csv")
+			hasRow(t, callers.Stdout, "service=shop/orders", "complete=false")
+			testkit.WantIn(t, callers.Stderr, "the latest calls at "+n.Name+" are missing")
 		}
 	}
 }

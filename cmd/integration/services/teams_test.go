@@ -90,7 +90,7 @@ func TestAuditGathersTheEventsOfAllNodes(t *testing.T) {
 		first.Jeton("audit", "--since", "1h", "--until", "2020-01-01").Expect(t, exit.Failed, "", "no event can match")
 
 		c.Nodes[1].Stop()
-		first.Jeton("audit", "--account", "nobody").Expect(t, exit.OK, "TIME  NODE  FROM  ACTION  EVENT\n", "node1 did not answer")
+		first.Jeton("audit", "--account", "nobody").Expect(t, exit.Failed, "TIME  NODE  FROM  ACTION  EVENT\n", "node1 did not answer")
 	})
 }
 
