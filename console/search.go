@@ -40,9 +40,12 @@ func (c *console) recognise(r *request, text string) (d done, recognised bool, e
 		return done{}, false, nil
 	case err != nil || !f.Found && !hasToken(text):
 		return done{}, false, err
-	case !f.Found && strings.HasPrefix(token.Pasted(text).Reveal(), "eyJ") && r.may(account.ActionGetTrusts):
-		d, err = c.explained(r, token.Pasted(text), "")
-		return d, true, err
+	}
+	if !f.Found && r.may(account.ActionGetTrusts) {
+		if jwt := token.Pasted(text); strings.HasPrefix(jwt.Reveal(), "eyJ") {
+			d, err = c.explained(r, jwt, "")
+			return d, true, err
+		}
 	}
 	return c.showFinding(r, f, value), true, nil
 }

@@ -127,8 +127,9 @@ func (d *directory) roleNamed(state *fsm.State, name string) (*account.Descripto
 	if role, ok := account.ReservedRole(name); ok {
 		return role, true
 	}
-	if role, ok := d.fileRoles.Current().Lookup(name); ok {
-		return role, true
+	file := d.fileRoles.Current()
+	if role, ok := file.Lookup(name); ok || file.Withdrawn(name) {
+		return role, ok
 	}
 	return d.replicatedRole(state, name)
 }

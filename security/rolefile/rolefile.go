@@ -16,6 +16,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"sync/atomic"
 
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
@@ -25,6 +26,8 @@ import (
 // Roles are the roles of a file. The value never changes; the zero value is empty.
 type Roles struct {
 	byName map[string]*account.Descriptor
+	// withdrawn has the roles from before the file became unreadable.
+	withdrawn map[string]*account.Descriptor
 }
 
 // Read returns the roles in the file and its errors. A missing file has no roles.
@@ -43,6 +46,10 @@ func (r *Roles) Lookup(name string) (*account.Descriptor, bool) {
 	return d, ok
 }
 
+// Withdrawn reports whether the file had the role before it became unreadable. A replicated role of that name, which
+// may grant more, must not take its place.
+func (r *Roles) Withdrawn(name string) bool { return r.withdrawn[name] != nil }
+
 // Names returns the names of all roles, sorted.
 func (r *Roles) Names() []string { return slices.Sorted(maps.Keys(r.byName)) }
 
@@ -53,7 +60,7 @@ func (r *Roles) Len() int { return len(r.byName) }
 func (r *Roles) String() string { return fmt.Sprintf("%d file roles", r.Len()) }
 
 func (r *Roles) equal(other *Roles) bool {
-	return maps.EqualFunc(r.byName, other.byName, func(a, b *account.Descriptor) bool { return reflect.DeepEqual(a, b) })
+	return len(r.withdrawn) == len(other.withdrawn) && maps.EqualFunc(r.byName, other.byName, func(a, b *account.Descriptor) bool { return reflect.DeepEqual(a, b) })
 }
 
 // Store has the current roles of a node's file.
@@ -65,8 +72,12 @@ type latest = localfile.Latest[Roles]
 // need not exist. An unreadable file does not prevent a node from starting, and has no
 // roles, as localfile.FollowGrants describes.
 func OpenOn(on machine.Machine, path string, log *slog.Logger) *Store {
+	var followed atomic.Pointer[latest]
 	parse := func(data []byte) (*Roles, localfile.InvalidLines) {
 		var invalid localfile.InvalidLines
+		if l := followed.Load(); l != nil && l.Unreadable() {
+			return &Roles{withdrawn: l.Current().byName}, invalid
+		}
 		roles, wrong := Parse(data)
 		for _, e := range wrong {
 			log.Warn("an error in the role file", "path", path, "line", e.Line, "role", e.Role, "reason", e.Err.Error())
@@ -77,5 +88,6 @@ func OpenOn(on machine.Machine, path string, log *slog.Logger) *Store {
 		return roles, invalid
 	}
 	loaded := func(r *Roles) { log.Info("loaded the roles of the file", "path", path, "roles", r.Len()) }
-	return &Store{localfile.FollowParsed(on, path, log, parse, (*Roles).equal, loaded)}
+	followed.Store(localfile.FollowParsed(on, path, log, parse, (*Roles).equal, loaded))
+	return &Store{followed.Load()}
 }

@@ -122,6 +122,7 @@ var intendedDifferences = []difference{
 	{lines: "backup save unprotected --passphrase-file=", code: 64},
 	{lines: "account create lab/web; token create lab/web/minutes --expires 6M", code: 64},
 	{lines: "token create lab/web/dated --renewable --expires " + time.Now().AddDate(0, 1, 0).Format(time.DateOnly), code: 64},
+	{lines: "token create lab/web/ending --expires 9d; token rotate lab/web/ending --renewable", code: 64},
 	{lines: "token create lab/web/kept; token revoke --names-file reviewed.csv", code: 1},
 	{lines: "token create lab/web/again; token revoke --names-file earlier.csv", code: 1},
 	{lines: "token import keys.csv", code: 1},

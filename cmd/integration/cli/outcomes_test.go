@@ -200,6 +200,9 @@ func TestAnEmptyAddressCredentialOrFileIsAUsageError(t *testing.T) {
 		for _, line := range []string{"start --join-file=", "start --config=", "dev --data=", "enroll dir --cacert=", "guard shop/orders --tls-cert=", "service-tokens list --config="} {
 			admin.Exits(exit.Usage, line, "is empty")
 		}
+		for _, line := range []string{"join-secret", "backup save", "backup restore", "token import"} {
+			admin.Has(admin.Do(line, ""), exit.Usage, "is empty")
+		}
 		admin.Succeeds("account create shop/web --description=")
 	})
 }

@@ -22,6 +22,8 @@ func TestAFileThatTheNodeCannotReadGrantsNothingAfterTenSeconds(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) {
 				w := start(t, 1, nil)
 				n := w.Running()[0]
+				// The file's role hides this one, and must not make way for it.
+				story.Must(t, n, http.MethodPut, "/_security/role/ops", `{"cluster":["all"]}`)
 				w.writeFile(n, "users", "kim:"+story.QuickHash(t, "kims-password").Text()+"\n")
 				w.writeFile(n, "users_roles", "ops:kim\n")
 				w.writeFile(n, "roles.yml", "ops: {cluster: [monitor]}\n")

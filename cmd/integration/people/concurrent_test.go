@@ -36,7 +36,7 @@ func (b beforePut) RoundTrip(r *http.Request) (*http.Response, error) {
 func overtaken(admin commandtest.Operator, method, path, body string) commandtest.Terminal {
 	meanwhile := sync.OnceFunc(func() {
 		if a, err := admin.Node.Try(method, path, body); err != nil || a.Status != http.StatusOK {
-			admin.T.Errorf("%s %s: %v, %v", method, path, a, err)
+			admin.Errorf("%s %s: %v, %v", method, path, a, err)
 		}
 	})
 	return admin.Through(admin.Node.URL(), beforePut{testkit.Transport(admin.T), meanwhile}, func(_ *http.Response, body string) string { return body })

@@ -58,6 +58,7 @@ func TestTakingAccessAwayFailsWhileAFileMayHaveTheName(t *testing.T) {
 		user, role := "[kim] is in the file users on "+holder.Name, "[ops] is in the file roles.yml on "+holder.Name
 		admin.As("kim", kimPassword).Input("a-second-password").Exits(exit.Failed, "user password kim", "was updated", user)
 		admin.Input("a-third-password").Exits(exit.Failed, "user password kim", "was updated", user)
+		admin.Succeeds("reset-password -u kim -b --config "+story.ConfigOf(n, ""), user) // it has delivered a secret
 		admin.Exits(exit.Failed, "user disable kim", "was disabled", user, "jeton users userdel kim")
 		admin.Exits(exit.Uncertain, "user disable kim --detailed-exit-codes", "was disabled", user)
 		testkit.WantIn(t, story.Must(t, n, http.MethodPut, kimPath, `{"roles":[],"enabled":false}`).Header.Get("X-Jeton-Warning"), user)

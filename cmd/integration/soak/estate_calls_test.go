@@ -288,7 +288,7 @@ func (e *estate) checkStatus() {
 			broken = append(broken, m.name)
 		}
 	}
-	got := e.operate("status")
+	got := e.consult("status")
 	_, attention, _ := strings.Cut(got.out, "needs attention")
 	attention, _, _ = strings.Cut(attention, "\nnote: ")
 	if strings.Contains(got.out, " is green") != (broken == nil) || slices.ContainsFunc(broken, func(name string) bool { return !strings.Contains(attention, name) }) {
@@ -314,7 +314,7 @@ func (e *estate) checkAudit() {
 			}
 		}
 	})
-	result := decode[client.AuditResult](e.operate(append(args, "-o", "json")...))
+	result := decode[client.AuditResult](e.consult(append(args, "-o", "json")...))
 	for _, event := range result.Events {
 		if event.Action == "access_granted" && event.Rule != "" {
 			found += max(1, event.Count)

@@ -15,7 +15,7 @@ import (
 const absentAfter = 45 * time.Second
 
 func (e *estate) fleet() client.Fleet {
-	return decode[client.Fleet](e.operate("fleet", "list", "-o", "json"))
+	return decode[client.Fleet](e.consult("fleet", "list", "-o", "json"))
 }
 
 // holds reports whether a holder's token has been valid for some time.
@@ -86,7 +86,7 @@ func (e *estate) loseGuard() {
 	}
 	e.end(g, true)
 	e.pass(absentAfter)
-	got := e.operate("status")
+	got := e.consult("status")
 	last := !slices.ContainsFunc(e.guards, func(other *guard) bool { return other.service == g.service && other.server != nil })
 	if last && !strings.Contains(got.out, g.service+" has no guard") {
 		e.fail("truthful: %s has vanished, but the status is:\n%s", g.name, got.text)

@@ -261,6 +261,19 @@ func (r *run) operate(args ...string) reply {
 	return got
 }
 
+// failedReport matches a report that exits with 1, because it is critical or incomplete.
+var failedReport = regexp.MustCompile(`critical: |were not checked: |did not report|the result is incomplete`)
+
+// consult is operate for a command that prints a report.
+func (r *run) consult(args ...string) reply {
+	r.tell("jeton %s", strings.Join(args, " "))
+	got := r.command("", args...)
+	if !got.ok && !failedReport.MatchString(got.text) {
+		r.fail("available: this must work: jeton %s\n%s", strings.Join(args, " "), got.text)
+	}
+	return got
+}
+
 var warning = regexp.MustCompile(`warning: .*guard of (another service|\S+)(?:, or .*)? is unreachable, and may still allow the revoked access until (\d\d:\d\d)(?: on (\S+))?`)
 
 // command runs a command as the administrator, or as a team.

@@ -47,7 +47,7 @@ func TestARotationKeepsTheModeOfATokenFile(t *testing.T) {
 			{token, 0o640, 0o640},
 			{token, 0o644, 0o644},
 			{token, 0o400, 0o400},
-			{"sk_old_4f9a1c0b7d2e83a65b", 0o644, 0o644},
+			{"REPLACE_ME_WITH_THE_REAL_TOKEN", 0o644, 0o600},
 			{"", 0o640, 0o640}, // prepared for its reader
 			{"", 0o644, 0o600}, // from touch, so nobody chose to publish a secret
 			{"my\nnotes", 0o644, 0o600},
@@ -61,6 +61,34 @@ func TestARotationKeepsTheModeOfATokenFile(t *testing.T) {
 				t.Errorf("%v became %v, want %v: %+v, %v", c.before, info.Mode(), c.after, got, err)
 			}
 		}
+	})
+}
+
+func TestAScriptRotatesAnImportedKeyIntoItsOwnFile(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		const key = "sk_old_4f9a1c0b7d2e83a65b"
+		admin, file := commandtest.NewOperator(t).WithAccounts("shop/web"), testkit.TempFile(t, key)
+		admin.Input("account,name,value\nshop/web,old," + key + "\n").Succeeds("token import -")
+		if err := os.Chmod(file, 0o644); err != nil {
+			t.Fatal(err)
+		}
+		admin.Has(admin.Do("token rotate shop/web/t --output-file", file), exit.Failed, "--yes")
+		admin.Has(admin.Do("token rotate shop/web/old --grace 0 --output-file", file), exit.OK, "rotated")
+		if info, err := os.Stat(file); err != nil || info.Mode() != 0o644 {
+			t.Errorf("the file's reader is locked out: %v, %v", info, err)
+		}
+	})
+}
+
+func TestATokenDoesNotOutliveItsDateByBecomingRenewable(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := commandtest.NewOperator(t).WithAccounts("shop/web")
+		admin.Succeeds("token create shop/web/dated --expires " + time.Now().AddDate(0, 0, 10).Format(time.DateOnly))
+		admin.Exits(exit.Usage, "token rotate shop/web/dated --renewable", "--expires")
+		admin.Succeeds("token rotate shop/web/dated --renewable --expires 30d")
+		admin.Succeeds("token rotate shop/web/dated --renewable")
 	})
 }
 

@@ -150,6 +150,7 @@ func TestAListWithAReviewersColumnIsRefused(t *testing.T) {
 			row + ",KEEP":                                     "column 19",
 			tableHeader + "  DECISION\n" + tableRow + " KEEP": `the column "decision"`,
 			tableHeader + "\n" + tableRow + "  KEEP":          "column 7",
+			tableHeader + "\n" + tableRow + " KEEP":           "column 7",
 			"shop/web,t,index,KEEP":                           "column 4",
 			header + ",used\n" + row + ",yes":                 `the column "used"`,
 			row:                                               "",

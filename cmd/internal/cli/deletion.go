@@ -31,7 +31,7 @@ func (p *Program) Deletion(cmd *cobra.Command) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := run(cmd, args)
 		gone, isGone := errors.AsType[*goneError](err)
-		if !isGone || !IgnoresNotFound(cmd) {
+		if !isGone || !IgnoresNotFound(cmd) || p.IsPartial() {
 			return err
 		}
 		p.Notef("note: ignored because of --ignore-not-found: %s", p.errorText(cmd, err.Error()))

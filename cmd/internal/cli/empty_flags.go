@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -15,9 +16,15 @@ func AllowEmpty(flags *pflag.FlagSet, name string) {
 	_ = flags.SetAnnotation(name, emptyIsAValue, []string{}) // it fails only for an unknown flag
 }
 
-// refuseEmptyFlags stops a script whose variable is unset. If the flag counted as absent, the command would act on a
+// fileOperand matches the usage line of a command whose argument is a file or a directory.
+var fileOperand = regexp.MustCompile(`^\S+ (FILE|DIRECTORY)`)
+
+// refuseEmpty stops a script whose variable is unset. If the flag counted as absent, the command would act on a
 // different cluster, as a different user, or without the file.
-func refuseEmptyFlags(cmd *cobra.Command) (err error) {
+func refuseEmpty(cmd *cobra.Command, args []string) (err error) {
+	if file := fileOperand.FindStringSubmatch(cmd.Use); file != nil && slices.Contains(args, "") {
+		return UsageErrorf("the argument %s is empty: give it a value", file[1])
+	}
 	isEmpty := func(value string) bool { return strings.TrimSpace(value) == "" }
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		_, allowed := f.Annotations[emptyIsAValue]

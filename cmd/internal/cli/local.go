@@ -58,7 +58,7 @@ func (p *Program) LocalClient(f LocalFlags, timeout time.Duration) (*Client, err
 		return nil, err
 	}
 	h.Timeout = timeout
-	return Client{HTTP: h, NoCA: noCA, URLFromEnv: p.urlFromEnv(f.url)}.to(base)
+	return Client{HTTP: h, NoCA: noCA, URLFromEnv: p.urlFromEnv(f.url), warnings: &nodeWarnings{p: p}}.to(base)
 }
 
 // localURL is the address of a node with these settings, from its own machine.

@@ -55,9 +55,9 @@ type Program struct {
 func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.SetUsageTemplate(usageTemplate)
-	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
 		p.parsed = true
-		return refuseEmptyFlags(cmd)
+		return refuseEmpty(cmd, args)
 	}
 	p.args = args
 	words := []string{}

@@ -157,8 +157,8 @@ a terminal is asked, and a script needs --yes or --grace 0. The token keeps its 
 --expires it also keeps the time at which it expires.
 
 A renewable token stays renewable, and gets its whole lifetime again. Its previous secret never
-renews, and works for at most half of that lifetime. When you make a token renewable, also
-give --expires. Otherwise each of its secrets lives only as long as the token has left now.
+renews, and works for at most half of that lifetime. To make a token renewable, give
+--renewable and a duration in --expires.
 
 With --enroll, the command prints a string for 'jeton enroll' instead. That repairs a machine whose
 token has expired. Until a machine has enrolled, a further rotation keeps the previous secret.`,
@@ -189,6 +189,11 @@ token has expired. Until a machine has enrolled, a further rotation keeps the pr
 			}
 			if err := checkDate(ctx, c, args[0], args[1], o.Renewable); err != nil {
 				return err
+			}
+		}
+		if *renewable && expires == "" && !enroll.wanted {
+			if token := findToken(ctx, c, args[0], args[1]); token.Expires != 0 && !token.Renewable {
+				return cli.UsageErrorf("a renewable token would still work after %s: if you mean that, give the lifetime of each secret, such as --expires 30d", cli.Minute(token.Expires))
 			}
 		}
 		if !yes && o.Grace != jetonclient.NoGrace { // --grace 0 is a revocation, which nothing may block

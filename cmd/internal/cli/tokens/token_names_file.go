@@ -115,7 +115,7 @@ func readNames(text, account string) (list nameList, err error) {
 			row.name, err = nameIn(cells, header, account)
 			if err == nil && separator != ' ' {
 				row.created, err = readOtherCells(cells, header)
-			} else if err == nil && widthOf(lines[line-1]) > tableWidth {
+			} else if err == nil && hasNote(lines[line-1], tableWidth) {
 				err = unknownColumn("column " + strconv.Itoa(tableWidth+1))
 			}
 			if err != nil {
@@ -144,6 +144,16 @@ var tableGap = regexp.MustCompile(`\s{2,}|\t`)
 
 // widthOf returns the number of cells in a line of a table.
 func widthOf(line string) int { return len(tableGap.Split(strings.TrimSpace(line), -1)) }
+
+// hasNote reports whether somebody has added to a row of a table with that many columns.
+func hasNote(row string, columns int) bool {
+	const required = 6 // ONLY ROLES is optional; fewer cells mean that pasting has closed the gaps
+	width := widthOf(row)
+	return width > columns || (width >= required && noteAfterRow.MatchString(row))
+}
+
+// noteAfterRow matches a table's row whose last cell is followed by a word. Jeton's own remarks there are in brackets.
+var noteAfterRow = regexp.MustCompile(`\s{2}[^\s"]+( \([^()]*\))* [^\s(]+( \S+)*\s*$`)
 
 // csvColumns has the header of token list -o csv.
 var csvColumns = sync.OnceValue(func() (columns []string) {
