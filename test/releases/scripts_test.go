@@ -125,6 +125,7 @@ var intendedDifferences = []difference{
 	{lines: "token create lab/web/ending --expires 9d; token rotate lab/web/ending --renewable", code: 64},
 	{lines: "token create lab/web/kept; token revoke --names-file reviewed.csv", code: 1},
 	{lines: "token create lab/web/again; token revoke --names-file earlier.csv", code: 1},
+	{lines: "role create watcher --application cluster:monitor", code: 64},
 	{lines: "token import keys.csv", code: 1},
 	{lines: "token create lab/web/json --output-file secret -o json", prints: `"name"`},
 	{lines: "token create lab/web/other --output-file keys.csv", code: 1},

@@ -214,7 +214,6 @@ func TestAUselessInputIsAcceptedWithAWarning(t *testing.T) {
 			{"role-mapping create admins --username ann --role superuser", "not to the local user"},
 			{"service update shop/a --rule 'web: accounts=shop/web roles=viewer'", "write two rules"},
 			{"service create shop/b --service-url http://127.0.0.1:8080 --upstream http://127.0.0.1:8080", "bypass"},
-			{"role create watcher --application cluster:monitor", "cluster privileges"},
 			{"audit --account shop/old/a", "--token-name"},
 			{"audit --action put_role,put_user", "not a list"},
 			{gateway + " --listen 443", "plain HTTP"},
@@ -265,4 +264,9 @@ func TestTheHelpIsEnoughToCreateAReadOnlyUser(t *testing.T) {
 		}
 		o.Jeton("account", "create", "shop/web").Expect(t, exit.Failed, "", "403")
 	})
+}
+
+func TestAClusterPrivilegeIsNotTakenForAnApplications(t *testing.T) {
+	t.Parallel()
+	commandtest.NewTerminal(t).Exits(exit.Usage, "role create watcher --application cluster:monitor", "give cluster privileges with --file")
 }

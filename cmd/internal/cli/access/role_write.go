@@ -57,6 +57,9 @@ The privilege manage_security changes accounts, tokens, services, users and role
 		if file != "" && len(applications) > 0 {
 			return cli.UsageErrorf("give --application or --file, not both")
 		}
+		if slices.ContainsFunc(applications, func(text string) bool { return strings.HasPrefix(text, "cluster:") }) {
+			return cli.UsageErrorf("--application gives no privilege in Jeton itself: give cluster privileges with --file, as 'jeton role create --help' shows")
+		}
 		return checkDelegationFlags(cmd, verb, delegation)
 	}
 	output := cli.OutputFlag(cmd.Flags())
@@ -84,9 +87,6 @@ The privilege manage_security changes accounts, tokens, services, users and role
 		})
 		if err != nil {
 			return err
-		}
-		if slices.ContainsFunc(applications, func(text string) bool { return strings.HasPrefix(text, "cluster:") }) {
-			p.Notef("warning: --application gives no privilege in Jeton itself; 'jeton role create --help' shows how to give cluster privileges with --file")
 		}
 		return p.Changed(output, args[0], result)
 	})
