@@ -37,7 +37,7 @@ func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {
 
 	n.launch(next)
 	nodes[1].start(next)
-	nodes[1].waitUpgraded()
+	nodes[1].waitAtFloor()
 	for _, n := range nodes[:2] {
 		n.until("knows a member's key", func() bool {
 			members, err := os.ReadFile(n.path("data", "raft", "members.json"))
@@ -53,6 +53,7 @@ func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {
 	}
 	nodes[2].start(next)
 	n.waitGreen(next)
+	n.waitUpgraded()
 	wantOAuthTokens()
 
 	t.Run("nginx", func(t *testing.T) {

@@ -67,7 +67,7 @@ func TestAClusterBelowTheFloorIsUpgradedAndRevokesWhileAMemberIsMissing(t *testi
 	stopAll(present...)
 	removeLevelCap(nodes...)
 	startAll(next, present...)
-	first.waitUpgraded()
+	first.waitAtFloor()
 	first.command(next, "token", "revoke", "shop/web/leaked-later")
 	for _, n := range present {
 		s.wantChangedAccess(n)
@@ -78,6 +78,7 @@ func TestAClusterBelowTheFloorIsUpgradedAndRevokesWhileAMemberIsMissing(t *testi
 	s.wantChangedAccess(missing)
 	missing.wantStatus(http.StatusUnauthorized, "a token that was revoked while the node was down", leaked)
 	first.waitGreen(next)
+	first.waitUpgraded()
 }
 
 func TestALoneNewNodeBelowTheFloorExitsAndTheLatestReleaseStartsThereAgain(t *testing.T) {
