@@ -137,6 +137,7 @@ func tokensIn(text string) (tokens []string) {
 			tokens = append(tokens, base64.RawStdEncoding.EncodeToString(generated))
 		}
 	}
+	text += "    " // trimming has removed any final spaces, which may have been plus signs
 	for _, at := range oauthStart.FindAllStringIndex(text, -1) {
 		end := min(len(text), at[0]+base64.StdEncoding.EncodedLen(oauthSize))
 		candidate := strings.ReplaceAll(text[at[0]:end], " ", "+") // decoding a form turns plus signs into spaces

@@ -49,6 +49,16 @@ func TestATokenIsFoundByItsPrefixWhateverTouchesIt(t *testing.T) {
 	}
 }
 
+// Decoding a form turns plus signs into spaces, and whoever reads the text trims the final ones.
+func TestATokenIsFoundWithoutItsFinalPlusSign(t *testing.T) {
+	const secret = "AQIBnfLcCgCx0GdeVvH+Aiuz5Oo5dBqkDaEqUGGVrvgyadHA/5O6keV+"
+	for _, end := range []string{"", " ", " \n", " \nnext"} {
+		if text := "q=" + strings.TrimSpace(strings.ReplaceAll(secret, "+", " ")) + end; !Search(SecretFrom(text)).has(secret) {
+			t.Errorf("it is not found in %q", text)
+		}
+	}
+}
+
 func TestASecretOfUnknownLengthIsFoundBetweenPunctuation(t *testing.T) {
 	for _, secret := range []string{
 		"eyJhbGciOiJSUzI1NiJ9.eyJpc3MiOiJodHRwczovL2EuZXhhbXBsZSJ9.c2lnbmF0dXJl",
