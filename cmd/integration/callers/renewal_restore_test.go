@@ -43,8 +43,8 @@ func TestAHolderRepeatsTheRenewalThatARestoreForgot(t *testing.T) {
 		if info, err := os.Stat(previousOf(paths["plain"])); err != nil || info.Mode() != 0o440 {
 			t.Errorf("the previous value is in %v, %v", info, err)
 		}
-		lost.admin(t).Must("token", "rotate", "shop/web/rotated-before", "--output-file", paths["rotated-before"])
-		lost.admin(t).Must("token", "rotate", "shop/web/undelivered")
+		lost.admin(t).Must("token", "rotate", "shop/web/rotated-before", "--yes", "--output-file", paths["rotated-before"])
+		lost.admin(t).Must("token", "rotate", "shop/web/undelivered", "--yes")
 		testkit.WantIn(t, renew(lost, 1, "undelivered"), "was rotated")
 
 		renew(w, 1, "plain") // a cluster that is still empty must not make the holder give up
@@ -60,7 +60,7 @@ func TestAHolderRepeatsTheRenewalThatARestoreForgot(t *testing.T) {
 		if status := w.admin(t).Status(); !strings.Contains(status, "stolen has two holders") || strings.Contains(status, "plain has two holders") {
 			t.Error(status)
 		}
-		w.admin(t).Must("token", "rotate", "shop/web/rotated-after")
+		w.admin(t).Must("token", "rotate", "shop/web/rotated-after", "--yes")
 		testkit.WantIn(t, renew(w, 1, "rotated-after"), "was rotated")
 		for _, name := range []string{"rotated-before", "undelivered"} {
 			testkit.WantIn(t, renew(w, 1, name), "jeton token rotate")

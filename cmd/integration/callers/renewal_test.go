@@ -208,7 +208,7 @@ func survivesCrashes(t *testing.T, w world) {
 		},
 		"rotated-meanwhile": func(path, _ string) {
 			w.admin(t).Printed(1, "token", "renew", "--token-file", path, "--url", losesResponse)
-			w.admin(t).Must("token", "rotate", "shop/other/rotated-meanwhile", "--expires", "1h", "--output-file", path)
+			w.admin(t).Must("token", "rotate", "shop/other/rotated-meanwhile", "--yes", "--expires", "1h", "--output-file", path)
 			delivered := valueIn(t, path)
 			if w.admin(t).Must("token", "renew", "--token-file", path); valueIn(t, path) != delivered {
 				t.Error("a value from before the rotation has come back")

@@ -424,7 +424,7 @@ func (f *farm) breakInSixWays() {
 	f.launch(stuck)
 
 	f.named("the service team0/api has no guard")
-	f.Must("token", "rotate", serviceName(0)+"/"+filepath.Base(f.guards[0].tokenFile), "--output-file", f.guards[0].tokenFile) // it lives for a minute
+	f.Must("token", "rotate", serviceName(0)+"/"+filepath.Base(f.guards[0].tokenFile), "--yes", "--output-file", f.guards[0].tokenFile) // it lives for a minute
 	f.launch(f.guards[0])
 
 	f.named("revocations warn", "the guard of team1/api")
