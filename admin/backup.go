@@ -87,7 +87,7 @@ func backupError(err error) error {
 		return &TooLargeError{backup.ErrTooLarge.Error() + "; nothing was changed"}
 	}
 	for _, fault := range []error{
-		backup.ErrDamaged, backup.ErrNoBackup, backup.ErrVersion, backup.ErrPassphrase, backup.ErrShortPassphrase,
+		backup.ErrDamaged, backup.ErrNoBackup, backup.ErrEncrypted, backup.ErrVersion, backup.ErrPassphrase, backup.ErrShortPassphrase,
 	} {
 		if errors.Is(err, fault) {
 			return errcode.Of(err).Wrap(&security.ArgumentError{Reason: err.Error()})

@@ -142,7 +142,7 @@ func (b *backups) write(ctx context.Context, s settings.Settings) (path string, 
 	}
 	stamp := time.UnixMilli(made.Made).UTC().Format(backupNameTime)
 	path = filepath.Join(backupDir(s), fmt.Sprintf(backupName, stamp, made.State.Index()))
-	_, size, err = backup.WriteFile(path, false, func(w io.Writer) error {
+	_, size, err = backup.WriteFile(path, false, passphrase.Reveal(), func(w io.Writer) error {
 		_, err := made.WriteTo(b.n.reserve.Writer(diskspace.BulkFiles, backupDir(s), w))
 		return err
 	})

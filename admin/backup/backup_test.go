@@ -153,21 +153,21 @@ func TestAFileGetsItsNameOnlyWhenComplete(t *testing.T) {
 		"cut short": func(w io.Writer) error { _, err := w.Write(written(t, b)[:100]); return err },
 		"full":      func(w io.Writer) error { _, _ = io.WriteString(w, header); return full },
 	} {
-		if _, _, err := WriteFile(path, false, bad); !errors.Is(err, ErrDamaged) && !errors.Is(err, full) {
+		if _, _, err := WriteFile(path, false, "", bad); !errors.Is(err, ErrDamaged) && !errors.Is(err, full) {
 			t.Errorf("%s: %v", what, err)
 		}
 		wantFiles(t, dir)
 	}
-	if _, size, err := WriteFile(path, false, fill); err != nil || size != int64(len(written(t, b))) {
+	if _, size, err := WriteFile(path, false, "", fill); err != nil || size != int64(len(written(t, b))) {
 		t.Fatal(size, err)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 && filepath.Separator == '/' {
 		t.Errorf("%v, %v", info, err)
 	}
-	if _, _, err := WriteFile(path, false, fill); !errors.Is(err, ErrFileExists) {
+	if _, _, err := WriteFile(path, false, "", fill); !errors.Is(err, ErrFileExists) {
 		t.Errorf("a second time: %v", err)
 	}
-	if _, _, err := WriteFile(path, true, fill); err != nil {
+	if _, _, err := WriteFile(path, true, "", fill); err != nil {
 		t.Errorf("by force: %v", err)
 	}
 	wantFiles(t, dir, "b")

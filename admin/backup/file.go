@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -33,9 +34,11 @@ func Check(from io.Reader) (*Reader, error) {
 // WriteFile lets fill write a backup into a temporary file with mode 0600 in the same
 // directory, reads it back, and only then renames it to path. So the file at path is
 // always complete and survives a power cut. An existing file is kept unless replace is
-// set. Errors: ErrFileExists, those of Verify and of fill. They leave path unchanged, unlike
+// set. A passphrase encrypts the file.
+//
+// Errors: ErrFileExists, those of Verify and of fill. They leave path unchanged, unlike
 // localfile.ErrNotDurable, after which meta and size are valid, and localfile.ErrIncomplete.
-func WriteFile(path string, replace bool, fill func(io.Writer) error) (meta Meta, size int64, err error) {
+func WriteFile(path string, replace bool, passphrase string, fill func(io.Writer) error) (meta Meta, size int64, err error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return Meta{}, 0, fmt.Errorf("%s is a directory: name a file in it", path)
 	}
@@ -52,13 +55,13 @@ func WriteFile(path string, replace bool, fill func(io.Writer) error) (meta Meta
 	}
 	defer func() { _ = os.Remove(f.Name()) }() // after a success it has been renamed
 	defer func() { _ = f.Close() }()
-	if err := fill(f); err != nil {
+	if err := Encrypt(f, passphrase, fill); err != nil {
 		return Meta{}, 0, err
 	}
 	if size, err = f.Seek(0, io.SeekCurrent); err != nil {
 		return Meta{}, 0, err
 	}
-	if meta, err = readBack(f); err != nil {
+	if meta, err = readBack(f, passphrase); err != nil {
 		return Meta{}, 0, err
 	}
 	return meta, size, publish(f.Name(), path, replace)
@@ -84,6 +87,9 @@ func removeAbandoned(dir string) {
 	}
 }
 
+// ownHeader matches the start of a backup. The cost tells an encrypted backup from other programs' age files.
+var ownHeader = regexp.MustCompile(fmt.Sprintf(`^(%s|%sv1\n-> scrypt \S+ %d\n)`, header, agePrefix, scryptCost))
+
 // hasHeader reports whether the file begins like a backup.
 func hasHeader(path string) bool {
 	f, err := os.Open(path)
@@ -91,20 +97,23 @@ func hasHeader(path string) bool {
 		return false
 	}
 	defer f.Close()
-	start := make([]byte, len(header))
-	_, err = io.ReadFull(f, start)
-	return err == nil && string(start) == header
+	start, _ := bufio.NewReader(f).Peek(128) // a short file is there in full
+	return ownHeader.Match(start)
 }
 
 // readBack flushes the file to the disk and checks its content.
-func readBack(f *os.File) (Meta, error) {
+func readBack(f *os.File, passphrase string) (Meta, error) {
 	if err := fsync.File(f); err != nil {
 		return Meta{}, err
 	}
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return Meta{}, err
 	}
-	meta, _, err := Verify(f)
+	plain, err := Decrypt(f, passphrase)
+	if err != nil {
+		return Meta{}, err
+	}
+	meta, _, err := Verify(plain)
 	if err != nil {
 		return Meta{}, err
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 )
@@ -19,21 +20,27 @@ func TestASaveRemovesTheFilesOfKilledSaves(t *testing.T) {
 		return name
 	}
 	temporaryOf := func(target string) (name string) {
-		_, _, _ = WriteFile(filepath.Join(t.TempDir(), target), false, func(w io.Writer) error {
+		_, _, _ = WriteFile(filepath.Join(t.TempDir(), target), false, "", func(w io.Writer) error {
 			name = filepath.Base(w.(*os.File).Name())
 			return io.ErrUnexpectedEOF
 		})
 		return name
 	}
 	leave(temporaryOf("monday"), header, 24*time.Hour)
+	var encrypted strings.Builder
+	if err := Encrypt(&encrypted, "a long passphrase", func(io.Writer) error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+	leave(temporaryOf("encrypted"), encrypted.String(), 24*time.Hour)
+	ofAge := leave(".secrets.123.tmp", strings.Replace(encrypted.String(), " 16\n", " 18\n", 1), 24*time.Hour)
 	running := leave(temporaryOf("concurrent"), header, time.Minute)
 	foreign := leave(".notes.123.tmp", "the file of a different program", 24*time.Hour)
 	complete := leave("sunday", header, 48*time.Hour)
 
 	// A save that fails must make room too, because the leftovers may have filled the disk.
 	full := errors.New("the disk is full")
-	if _, _, err := WriteFile(filepath.Join(dir, "tuesday"), false, func(io.Writer) error { return full }); !errors.Is(err, full) {
+	if _, _, err := WriteFile(filepath.Join(dir, "tuesday"), false, "", func(io.Writer) error { return full }); !errors.Is(err, full) {
 		t.Fatal(err)
 	}
-	wantFiles(t, dir, running, foreign, complete)
+	wantFiles(t, dir, running, foreign, ofAge, complete)
 }

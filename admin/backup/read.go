@@ -34,7 +34,7 @@ type Reader struct {
 	left          int            // records that meta still promises
 }
 
-// NewReader reads what comes before the records. Errors: ErrNoBackup, ErrVersion,
+// NewReader reads what comes before the records. Errors: ErrNoBackup, ErrEncrypted, ErrVersion,
 // ErrDamaged, and those of reading.
 func NewReader(from io.Reader) (*Reader, error) {
 	r := &Reader{in: bufio.NewReaderSize(from, 64<<10), digest: sha256.New(), kinds: map[string]int{}}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"runtime/debug"
 	"sync"
 
 	"golang.org/x/crypto/argon2"
@@ -111,9 +112,18 @@ func (s *Sealed) ExtraMemory() int64 { return max(0, int64(min(s.Memory, maxMemo
 // deriving lets one key be derived at a time, so that concurrent saves do not take 64 MiB each.
 var deriving sync.Mutex
 
-func (s *Sealed) key(passphrase string) []byte {
+// beginDerivation waits for other key derivations. The result frees the memory of this one, because an encrypted
+// backup needs three in a row, and the garbage collector would let them add up.
+func beginDerivation() (end func()) {
 	deriving.Lock()
-	defer deriving.Unlock()
+	return func() {
+		debug.FreeOSMemory()
+		deriving.Unlock()
+	}
+}
+
+func (s *Sealed) key(passphrase string) []byte {
+	defer beginDerivation()()
 	return argon2.IDKey([]byte(passphrase), s.Salt, s.Time, s.Memory, s.Threads, chacha20poly1305.KeySize)
 }
 

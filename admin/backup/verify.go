@@ -18,7 +18,7 @@ import (
 // checksum, which every version of the format has. So it accepts the backups of newer
 // releases, and needs little memory however large the records are.
 //
-// Errors: ErrNoBackup, ErrDamaged, and those of reading.
+// Errors: ErrNoBackup, ErrEncrypted, ErrDamaged, and those of reading.
 func Verify(from io.Reader) (meta Meta, size int64, err error) {
 	in := bufio.NewReaderSize(from, 256<<10) // the description fits, with the longest lineage
 	first, err := readHeader(in)
@@ -78,6 +78,8 @@ func readHeader(in *bufio.Reader) ([]byte, error) {
 	switch {
 	case err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, bufio.ErrBufferFull):
 		return nil, err
+	case strings.HasPrefix(first, agePrefix):
+		return nil, ErrEncrypted
 	case strings.HasPrefix(first, "\x1f\x8b"):
 		return nil, fmt.Errorf("%w; it is compressed with gzip: decompress it first", ErrNoBackup)
 	case strings.HasPrefix(first, "\xff\xfe"), strings.HasPrefix(first, "\xfe\xff"):

@@ -45,7 +45,7 @@ func TestTheBackupOfANewerReleaseIsSavedButNotRead(t *testing.T) {
 		"a larger record": header + head + `{"user":{"name":"` + strings.Repeat("x", 2*maxLine) + `"}}` + "\n",
 	} {
 		text = withChecksum(text)
-		meta, size, err := WriteFile(filepath.Join(t.TempDir(), "b"), false, func(w io.Writer) error {
+		meta, size, err := WriteFile(filepath.Join(t.TempDir(), "b"), false, "", func(w io.Writer) error {
 			_, err := io.WriteString(w, text)
 			return err
 		})
@@ -96,7 +96,7 @@ func TestAnAccountOfTheFirstReleaseIsWrittenAsItWasThen(t *testing.T) {
 }
 
 func TestOnlyARegularFileIsReplaced(t *testing.T) {
-	_, _, err := WriteFile(t.TempDir(), true, func(io.Writer) error { return errors.New("it began to write") })
+	_, _, err := WriteFile(t.TempDir(), true, "", func(io.Writer) error { return errors.New("it began to write") })
 	if err == nil || !strings.Contains(err.Error(), "is a directory") {
 		t.Errorf("%v", err)
 	}

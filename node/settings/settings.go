@@ -55,7 +55,7 @@ type Settings struct {
 	BackupInterval       time.Duration // 0 = no backups
 	BackupKeep           int
 	BackupPath           string // "" = PathData/backups
-	BackupPassphraseFile string // "" = backups do not contain the CA's key
+	BackupPassphraseFile string // "" = backups are unencrypted, and do not contain the CA's key
 
 	KubernetesStatefulSet string // the one that runs this node; "" = the node does not use Kubernetes' API
 	KubernetesCAConfigMap string // "" = the CA certificate is not published

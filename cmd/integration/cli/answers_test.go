@@ -153,7 +153,7 @@ func TestASavedBackupIsDescribedAsInspectDescribesIt(t *testing.T) {
 		var saved, inspected description
 		outputs := json.NewDecoder(io.MultiReader(
 			strings.NewReader(admin.Must("backup", "save", file, "--passphrase-file", "-", "-o", "json")),
-			strings.NewReader(admin.Must("backup", "inspect", file, "-o", "json"))))
+			strings.NewReader(admin.Must("backup", "inspect", file, "--passphrase-file", "-", "-o", "json"))))
 		if outputs.Decode(&saved) != nil || outputs.Decode(&inspected) != nil || saved != inspected || !saved.CAKey {
 			t.Errorf("saved %+v, but inspected %+v", saved, inspected)
 		}

@@ -24,7 +24,7 @@ const detailed = " --detailed-exit-codes"
 
 // withoutClient matches the commands that do not send a user's credentials to a cluster. Every other command must
 // keep the rules of this file.
-var withoutClient = regexp.MustCompile(`^(dev|start|init|ready|join-secret|reset-password|service-tokens|users|node recover|backup inspect|ca cert|version|docs|guard|proxy|enroll|login|logout|token renew)\b`)
+var withoutClient = regexp.MustCompile(`^(dev|start|init|ready|join-secret|reset-password|service-tokens|users|node recover|backup inspect|backup decrypt|ca cert|version|docs|guard|proxy|enroll|login|logout|token renew)\b`)
 
 // sampleArguments has arguments that name nothing, by the placeholder in a command's usage.
 var sampleArguments = map[string]string{

@@ -59,7 +59,7 @@ func TestWrongUseIsExitCode64(t *testing.T) {
 
 // The others print nothing for scripts, or what a tool of Elasticsearch prints.
 func TestEveryCommandThatPrintsDataHasAnOutputFormat(t *testing.T) {
-	others := []string{"dev", "gateway", "guard", "proxy", "start", "ready", "join-secret", "backup save", "man", "reset-password", "service-tokens", "users"}
+	others := []string{"dev", "gateway", "guard", "proxy", "start", "ready", "join-secret", "backup save", "backup decrypt", "man", "reset-password", "service-tokens", "users"}
 	var check func(*cobra.Command)
 	check = func(cmd *cobra.Command) {
 		name := strings.TrimPrefix(cmd.CommandPath(), "jeton ")

@@ -77,7 +77,11 @@ func TestTheScheduleKeepsTheNewestBackupsAndTouchesNoOtherFile(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r, err := backup.Check(f); err != nil || r.CA().Key == nil {
+			plain, err := backup.Decrypt(f, "correct horse battery")
+			if err != nil {
+				t.Fatalf("%s: %v", path, err)
+			}
+			if r, err := backup.Check(plain); err != nil || r.CA().Key == nil {
 				t.Errorf("%s: %v", path, err)
 			}
 			_ = f.Close()

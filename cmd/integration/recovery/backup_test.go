@@ -124,6 +124,7 @@ func TestInspectTellsWhatABackupHolds(t *testing.T) {
   "index": 1,
   "made": "2026-01-01T00:00:00Z",
   "version": "1.0.0",
+  "encrypted": false,
   "ca_key": false,
   "settings": {
     "auth.consistency": "",
@@ -195,7 +196,7 @@ func TestABackupIsRestoredFromStdinWithoutATemporaryDirectory(t *testing.T) {
 	}
 	run(saved, "restore", "-").Expect(t, exit.OK, "no differences\n", "restored: backup of cluster jeton")
 	run(saved[:len(saved)-10], "restore", "-").Expect(t, exit.Failed, "", "the backup is damaged: it was cut short")
-	run("", "restore", "-").Expect(t, exit.Failed, "", "-: the backup is empty: EOF; nothing was changed")
+	run("", "restore", "-").Expect(t, exit.Failed, "", "-: the backup is empty; nothing was changed")
 	if o := run(saved, "inspect", "-"); o.Code != exit.OK || !strings.Contains(o.Stdout, "jeton") {
 		t.Errorf("%+v", o)
 	}

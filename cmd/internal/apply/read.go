@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -113,6 +114,10 @@ func (r *reader) failWithCode(line int, text string, code errcode.Code) {
 func (r *reader) read(f File) (content bool) {
 	r.file = f.Name
 	text, err := localfile.DecodeLeniently(f.Data)
+	if bytes.HasPrefix(f.Data, []byte("age-encryption.org/")) {
+		r.failAt(1, "the file is encrypted: if it is a backup, convert it with `jeton export --from-backup`, or use `jeton backup restore`")
+		return true
+	}
 	if e, ok := errors.AsType[*localfile.EncodingError](err); ok {
 		r.failAt(e.Line, "the line "+e.Err.Error())
 	}

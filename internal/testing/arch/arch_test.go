@@ -272,7 +272,7 @@ var rules = []rule{
 	{
 		pkg:     "admin/backup",
 		ours:    []string{"fsm", "internal/system/localfile"},
-		foreign: []string{"golang.org/x/crypto"},
+		foreign: []string{"filippo.io/age", "golang.org/x/crypto"},
 	},
 	{
 		pkg:  "security/audit",

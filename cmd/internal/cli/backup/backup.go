@@ -31,12 +31,11 @@ func BackupCommand(p *cli.Program) *cobra.Command {
 		backupSaveCommand(p, &f),
 		backupRestoreCommand(p, &f),
 		backupInspectCommand(p),
+		backupDecryptCommand(p),
 	)
 	f.Register(cmd.PersistentFlags())
 	return cmd
 }
-
-const passphraseUsage = "`file` with the passphrase that encrypts the CA's key in the backup, - for stdin"
 
 // backupInfo is the output of backup inspect -o json.
 type backupInfo struct {
@@ -47,6 +46,7 @@ type backupInfo struct {
 	Index       uint64         `json:"index"`
 	Made        string         `json:"made"` // RFC 3339, UTC
 	Version     string         `json:"version"`
+	Encrypted   bool           `json:"encrypted"`
 	CAKey       bool           `json:"ca_key"` // whether the backup has it, encrypted
 	Settings    backupSettings `json:"settings"`
 	Counts      backupCounts   `json:"counts"`
@@ -83,7 +83,7 @@ func newBackupInfo(file string, r *backup.Reader) backupInfo {
 }
 
 func backupSaveCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	var passphraseFile string
+	var flag passphraseFlag
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "save FILE|-",
@@ -92,27 +92,30 @@ func backupSaveCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 tokens, issuers, trusts, services and settings. Any node can make it, and asks the leader for
 the latest state first.
 
+With --passphrase-file, the whole file is encrypted with age, and includes the key of the
+cluster's CA. If you lose the passphrase, you lose the backup.
+
 The file contains hashes of passwords and tokens, so it gets mode 0600. On Windows, it
-inherits its directory's ACL instead: see 'jeton docs windows'. It contains the key of the
-cluster's CA only with --passphrase-file, encrypted. An incomplete or damaged backup is not kept.`,
+inherits its directory's ACL instead: see 'jeton docs windows'. An incomplete or damaged
+backup is not kept.`,
 		Args: cobra.ExactArgs(1),
 	}
-	cmd.Flags().StringVar(&passphraseFile, "passphrase-file", "", passphraseUsage)
+	cmd.Flags().StringVar(&flag.passphraseFile, "passphrase-file", "", PassphraseUsage)
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		if args[0] == "-" && output.Value == "json" {
 			return cli.UsageErrorf("the backup and -o json cannot both go to stdout: name a file, or leave out -o")
 		}
+		if args[0] == "-" && flag.passphraseFile != "" && cli.IsTerminal(p.Stdout) {
+			return cli.UsageErrorf("stdout is a terminal, which would corrupt an encrypted backup: name a file, or redirect stdout; in a container, run the command without a TTY")
+		}
 		return cli.CheckParentDir(args[0])
 	}
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		var passphrase string
-		if passphraseFile != "" {
-			var err error
-			if passphrase, err = p.ReadPassphrase(passphraseFile); err != nil {
-				return err
-			}
+		passphrase, err := flag.read(p)
+		if err != nil {
+			return err
 		}
 		if args[0] != "-" {
 			var stop func()
@@ -127,9 +130,9 @@ cluster's CA only with --passphrase-file, encrypted. An incomplete or damaged ba
 			return c.ExplainedStream(err, written > 0)
 		}
 		if args[0] == "-" {
-			return saveToStdout(p, download)
+			return saveToStdout(p, passphrase, download)
 		}
-		return saveToFile(p, output, args[0], force, passphrase != "", download)
+		return saveToFile(p, output, args[0], force, passphrase, download)
 	})
 	return cmd
 }
@@ -160,8 +163,19 @@ type savedBackup struct {
 	CAKey       bool   `json:"ca_key"`
 }
 
-func saveToFile(p *cli.Program, output *cli.Choice, path string, force, withCAKey bool, download func(io.Writer) error) error {
-	meta, size, err := backup.WriteFile(path, force, download)
+func saveToFile(p *cli.Program, output *cli.Choice, path string, force bool, passphrase string, download func(io.Writer) error) error {
+	meta, size, err := backup.WriteFile(path, force, passphrase, download)
+	if err := explainWrite(p, err); err != nil {
+		return err
+	}
+	fmt.Fprintf(p.Stderr, "saved %s: %d bytes, %d records, log index %d of cluster %s\n", cli.Visible(path), size, meta.Counts.All(), meta.Index, cli.Visible(meta.ClusterName))
+	warnIfTooLarge(p, size)
+	saved := savedBackup{path, size, meta.Counts.All(), meta.ClusterName, meta.ClusterUUID, meta.Index, meta.MadeAt().Format(time.RFC3339), passphrase != ""}
+	return p.Print(output, saved, func(io.Writer) error { return nil })
+}
+
+// explainWrite turns an error of backup.WriteFile into that of a command.
+func explainWrite(p *cli.Program, err error) error {
 	if errors.Is(err, backup.ErrFileExists) {
 		return cli.Conflict.Errorf("%w; nothing was written: use another name, or --force", err)
 	}
@@ -171,10 +185,7 @@ func saveToFile(p *cli.Program, output *cli.Choice, path string, force, withCAKe
 	if err := p.WarnIfNotDurable(err); err != nil {
 		return fmt.Errorf("no backup was saved: %w", err)
 	}
-	fmt.Fprintf(p.Stderr, "saved %s: %d bytes, %d records, log index %d of cluster %s\n", cli.Visible(path), size, meta.Counts.All(), meta.Index, cli.Visible(meta.ClusterName))
-	warnIfTooLarge(p, size)
-	saved := savedBackup{path, size, meta.Counts.All(), meta.ClusterName, meta.ClusterUUID, meta.Index, meta.MadeAt().Format(time.RFC3339), withCAKey}
-	return p.Print(output, saved, func(io.Writer) error { return nil })
+	return nil
 }
 
 // warnIfTooLarge reports a backup that cannot be restored. The backup is kept, because it may
@@ -187,7 +198,7 @@ func warnIfTooLarge(p *cli.Program, size int64) {
 }
 
 // saveToStdout checks the backup while it prints it. The exit code has the result.
-func saveToStdout(p *cli.Program, download func(io.Writer) error) error {
+func saveToStdout(p *cli.Program, passphrase string, download func(io.Writer) error) error {
 	checked, feed := io.Pipe()
 	result := make(chan error, 1)
 	var size int64
@@ -197,7 +208,7 @@ func saveToStdout(p *cli.Program, download func(io.Writer) error) error {
 		_, _ = io.Copy(io.Discard, checked) // after an error, so that the download does not block
 		result <- err
 	}()
-	err := download(io.MultiWriter(p.Stdout, feed))
+	err := backup.Encrypt(p.Stdout, passphrase, func(w io.Writer) error { return download(io.MultiWriter(w, feed)) })
 	_ = feed.Close()
 	// A failed download is the cause of whatever the check finds.
 	if err = cmp.Or(err, <-result); err != nil {
@@ -213,9 +224,11 @@ func backupInspectCommand(p *cli.Program) *cobra.Command {
 		Short: "Check a backup and show what it contains, without a node",
 		Args:  cobra.ExactArgs(1),
 	}
+	var flag passphraseFlag
+	cmd.Flags().StringVar(&flag.passphraseFile, "passphrase-file", "", PassphraseUsage)
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
-		f, err := openBackup(p, args[0])
+		f, err := openInput(p, args[0], &flag)
 		if err != nil {
 			return err
 		}
@@ -225,6 +238,7 @@ func backupInspectCommand(p *cli.Program) *cobra.Command {
 			return fmt.Errorf("%s: %w", args[0], err)
 		}
 		info := newBackupInfo(args[0], r)
+		info.Encrypted = f.encrypted
 		return p.Print(output, info, info.table().Write)
 	}
 	return cmd
@@ -239,6 +253,7 @@ func (i backupInfo) table() cli.Table {
 	add("log index", strconv.FormatUint(i.Index, 10))
 	add("made", i.Made)
 	add("by jeton", i.Version)
+	add("encrypted", map[bool]string{true: "yes", false: "no"}[i.Encrypted])
 	add("CA key", map[bool]string{true: "encrypted", false: "not included"}[i.CAKey])
 	add("auth.consistency", i.Settings.Consistency)
 	add("oauth.issuer", i.Settings.Issuer)

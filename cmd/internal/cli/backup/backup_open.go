@@ -10,40 +10,101 @@ import (
 	"jeton/cmd/internal/cli"
 )
 
-// restoreBody opens the backup, and reads its passphrase into r if there is one.
-func restoreBody(p *cli.Program, path string, r *restoreFlags) (io.ReadCloser, error) {
-	f, err := openBackup(p, path)
-	if err != nil {
-		return nil, err
-	}
-	text := bufio.NewReaderSize(f, 128<<10) // the lines before the records fit
-	if _, regular := regularFile(f); regular {
-		err = checkBackup(f.(io.ReadSeeker))
-	} else if _, err = text.Peek(1); err != nil {
-		// A pipe is not checked here: the node checks all of it before it changes anything.
-		// Waiting for the first byte now takes none of the time that the node allows.
-		err = fmt.Errorf("the backup is empty: %w", err)
-	}
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w; nothing was changed", path, err), f.Close())
-	}
-	if r.passphraseFile != "" && r.Passphrase == "" { // stdin can be read only once
-		if r.Passphrase, err = restorePassphrase(p, r.passphraseFile, text); err != nil {
-			return nil, errors.Join(err, f.Close())
-		}
-	}
-	return struct {
-		io.Reader
-		io.Closer
-	}{text, f}, nil
+// input is the plain text of an open backup.
+type input struct {
+	*bufio.Reader
+	file      io.ReadCloser
+	encrypted bool
 }
 
-// checkBackup reads the file to its end, and seeks back to its start. It leaves the records to
-// the node, whose release may be newer.
-func checkBackup(file io.ReadSeeker) error {
-	if _, _, err := backup.Verify(file); err != nil {
-		return err
+func (in input) Close() error { return in.file.Close() }
+
+// openInput opens a backup, and decrypts it if it is encrypted.
+func openInput(p *cli.Program, path string, flag *passphraseFlag) (input, error) {
+	if path == "-" && flag.passphraseFile == "-" {
+		return input{}, cli.UsageErrorf("the backup and its passphrase cannot both come from stdin: give one of them in a file")
 	}
-	_, err := file.Seek(0, io.SeekStart)
-	return err
+	f, err := openBackup(p, path)
+	if err != nil {
+		return input{}, err
+	}
+	in, err := plainText(p, f, flag)
+	if err != nil {
+		return input{}, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
+	}
+	return in, nil
+}
+
+// plainText waits for the start of the backup, so that a slow pipe takes none of the time that a node allows.
+func plainText(p *cli.Program, f io.ReadCloser, flag *passphraseFlag) (input, error) {
+	const headSize = 128 << 10 // the lines before the records fit
+	raw := bufio.NewReaderSize(f, headSize)
+	if _, err := raw.Peek(1); errors.Is(err, io.EOF) {
+		return input{}, errors.New("the backup is empty")
+	} else if err != nil {
+		return input{}, err
+	}
+	if !backup.IsEncrypted(raw) {
+		return input{raw, f, false}, nil
+	}
+	if flag.passphraseFile == "" {
+		return input{}, errors.New("the backup is encrypted: give its passphrase with --passphrase-file")
+	}
+	passphrase, err := flag.read(p)
+	if err != nil {
+		return input{}, err
+	}
+	plain, err := backup.Decrypt(raw, passphrase)
+	if err != nil {
+		return input{}, err
+	}
+	text := bufio.NewReaderSize(plain, headSize)
+	if _, err := text.Peek(headSize); err != nil && !errors.Is(err, io.EOF) {
+		return input{}, err
+	}
+	return input{text, f, true}, nil
+}
+
+// openChecked is openInput for a command that must not begin with a damaged backup. It cannot check a pipe.
+func openChecked(p *cli.Program, path string, flag *passphraseFlag) (input, error) {
+	in, err := openInput(p, path, flag)
+	if err != nil {
+		return input{}, err
+	}
+	if _, regular := regularFile(in.file); !regular {
+		return in, nil
+	}
+	defer in.Close()
+	if _, _, err := backup.Verify(in); err != nil { // it leaves the records to the node, whose release may be newer
+		return input{}, fmt.Errorf("%s: %w", path, err)
+	}
+	return openInput(p, path, flag)
+}
+
+// restoreBody opens the backup, and puts the passphrase of its CA's key into r. A regular file can be opened again.
+func restoreBody(p *cli.Program, path string, r *restoreFlags) (io.ReadCloser, error) {
+	in, err := openChecked(p, path, &r.passphraseFlag)
+	if err != nil {
+		return nil, fmt.Errorf("%w; nothing was changed", err)
+	}
+	if in.encrypted {
+		r.Passphrase = keyPassphrase(r.passphrase, in.Reader)
+	} else if r.passphraseFile != "" && r.Passphrase == "" { // stdin can be read only once
+		if r.Passphrase, err = restorePassphrase(p, r.passphraseFile, in.Reader); err != nil {
+			return nil, errors.Join(err, in.Close())
+		}
+	}
+	return upload{in}, nil
+}
+
+// upload ends where an encrypted pipe is damaged. The node then refuses the backup as incomplete, whereas
+// a failed upload would leave the outcome unknown.
+type upload struct{ io.ReadCloser }
+
+func (u upload) Read(b []byte) (int, error) {
+	n, err := u.ReadCloser.Read(b)
+	if errors.Is(err, backup.ErrDamaged) {
+		err = io.EOF
+	}
+	return n, err
 }

@@ -12,7 +12,35 @@ import (
 	"jeton/internal/system/localfile"
 )
 
-// restorePassphrase reads the passphrase of a backup.
+// PassphraseUsage describes --passphrase-file.
+const PassphraseUsage = "`file` with the passphrase that encrypts the backup, - for stdin"
+
+// passphraseFlag is --passphrase-file.
+type passphraseFlag struct {
+	passphraseFile string
+	passphrase     string // cached, because stdin can be read only once
+}
+
+// read returns the passphrase, or "" without the flag.
+func (f *passphraseFlag) read(p *cli.Program) (_ string, err error) {
+	if f.passphraseFile != "" && f.passphrase == "" {
+		f.passphrase, err = p.ReadPassphrase(f.passphraseFile)
+	}
+	return f.passphrase, err
+}
+
+// keyPassphrase returns the passphrase of the CA's key in a backup that passphrase has decrypted.
+func keyPassphrase(passphrase string, of *bufio.Reader) jetonclient.Secret {
+	if ca, err := peekCA(of); err == nil && ca.Key == nil {
+		return "" // the user has encrypted the file with age
+	}
+	if utf8.ValidString(passphrase) || opens(passphrase, of) {
+		return jetonclient.Secret(passphrase)
+	}
+	return jetonclient.Secret([]rune(passphrase)) // replaces what is not UTF-8, as backup save does
+}
+
+// restorePassphrase reads the passphrase of the CA's key in an unencrypted backup.
 //
 // A key may have been sealed with bytes that differ from the text of the passphrase file: a
 // scheduled backup keeps bytes that JSON would replace, and the first two releases did not
@@ -39,13 +67,22 @@ func restorePassphrase(p *cli.Program, path string, of *bufio.Reader) (jetonclie
 	return jetonclient.Secret(raw), nil
 }
 
-// opens reports whether the passphrase decrypts the CA's key. It consumes nothing of the backup.
+// opens reports whether the passphrase decrypts the CA's key.
 func opens(passphrase string, of *bufio.Reader) bool {
-	head, _ := of.Peek(of.Size()) // a short backup is there in full
-	r, err := backup.NewReader(bytes.NewReader(head))
-	if err != nil || r.CA().Key == nil {
+	ca, err := peekCA(of)
+	if err != nil || ca.Key == nil {
 		return false
 	}
-	_, err = r.CA().Key.Open(passphrase, r.CA().Certificate)
+	_, err = ca.Key.Open(passphrase, ca.Certificate)
 	return err == nil
+}
+
+// peekCA returns the backup's CA. It consumes nothing of the backup.
+func peekCA(of *bufio.Reader) (backup.CA, error) {
+	head, _ := of.Peek(of.Size()) // a short backup is there in full
+	r, err := backup.NewReader(bytes.NewReader(head))
+	if err != nil {
+		return backup.CA{}, err
+	}
+	return r.CA(), nil
 }

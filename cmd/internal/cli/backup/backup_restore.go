@@ -15,7 +15,7 @@ import (
 
 type restoreFlags struct {
 	jetonclient.RestoreOptions
-	passphraseFile string
+	passphraseFlag
 }
 
 func backupRestoreCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
@@ -35,7 +35,7 @@ It names the renewable tokens that fell due since the backup, and says which nee
 To bring back single records and no token, use 'jeton export --from-backup' instead.`,
 		Args: cobra.ExactArgs(1),
 	}
-	cmd.Flags().StringVar(&r.passphraseFile, "passphrase-file", "", passphraseUsage)
+	cmd.Flags().StringVar(&r.passphraseFile, "passphrase-file", "", PassphraseUsage)
 	cmd.Flags().StringVar(&r.ID, "id", "", "`id` of the restore; use the same one to retry it safely (default a random one)")
 	cmd.Flags().BoolVar(&r.BringBack, "bring-back", false, "also restore what was revoked, rotated or disabled since the backup")
 	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "show what the restore would do, and change nothing")

@@ -13,9 +13,8 @@ import (
 )
 
 // Configuration returns the records that the backup's cluster would have given an administrator for an export.
-// It needs no passphrase, because only the CA's key is encrypted.
-func Configuration(p *cli.Program, path string) (config jetonclient.Configuration, err error) {
-	f, err := openBackup(p, path)
+func Configuration(p *cli.Program, path, passphraseFile string) (config jetonclient.Configuration, err error) {
+	f, err := openInput(p, path, &passphraseFlag{passphraseFile: passphraseFile})
 	if err != nil {
 		return config, err
 	}
