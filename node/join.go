@@ -208,7 +208,8 @@ func (n *Node) form(ctx context.Context, peers net.Listener) error {
 		Waiting:  func(why string) { n.adapter.waiting.Store(&why) },
 		Logger:   n.log,
 
-		WrongSecret: n.security.AuditWrongSecret,
+		WrongSecret:  n.security.AuditWrongSecret,
+		MayBootstrap: n.mayBootstrap,
 	})
 	switch {
 	case err != nil:

@@ -96,17 +96,38 @@ func (p *pod) lead() {
 	})
 }
 
+// hasCAConfigMap reports whether a ConfigMap records that this node's cluster exists.
+func (n *Node) hasCAConfigMap() bool {
+	return n.pod != nil && n.opts.Settings.KubernetesCAConfigMap != ""
+}
+
+// mayBootstrap returns why this node must not form a cluster now, or nil.
+func (n *Node) mayBootstrap(ctx context.Context) error {
+	if !n.hasCAConfigMap() {
+		return nil
+	}
+	return n.pod.api.CheckNoCA(ctx, n.opts.Settings.KubernetesCAConfigMap)
+}
+
+// claimCAConfigMap publishes a new cluster's CA before that cluster exists, so that mayBootstrap misses no cluster.
+func (n *Node) claimCAConfigMap(ctx context.Context, f bootstrapState) error {
+	if !n.hasCAConfigMap() {
+		return nil
+	}
+	return n.pod.api.PublishCA(ctx, n.opts.Settings.KubernetesCAConfigMap, f.UUID, f.CACertificate)
+}
+
 // publishCA keeps the CA certificates where other pods can mount them, also during a rotation.
 func (p *pod) publishCA(ctx context.Context) error {
-	configMap := p.n.opts.Settings.KubernetesCAConfigMap
-	if configMap == "" {
+	configMap, cluster := p.n.opts.Settings.KubernetesCAConfigMap, p.n.state.Current().Cluster()
+	if configMap == "" || cluster == nil {
 		return nil
 	}
 	ca, err := p.n.CACertificate()
 	if err != nil || string(ca) == p.published && time.Since(p.publishedAt) < podReminder {
 		return err
 	}
-	if err := p.api.Publish(ctx, configMap, caFile, string(ca)); err != nil {
+	if err := p.api.PublishCA(ctx, configMap, cluster.UUID, string(ca)); err != nil {
 		return err
 	}
 	p.published, p.publishedAt = string(ca), time.Now()

@@ -205,7 +205,7 @@ func (n *Node) logFirstStartOptions() {
 	if n.opts.Bootstrap {
 		given = append(given, "--bootstrap")
 	}
-	if len(n.opts.Settings.InitialMasterNodes) > 0 {
+	if len(n.opts.Settings.InitialMasterNodes) > 0 && !n.hasCAConfigMap() {
 		given = append(given, "cluster.initial_master_nodes (delete it, so that nodes which lose their data cannot form a second cluster)")
 	}
 	if n.opts.JoinToken != "" {

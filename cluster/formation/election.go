@@ -71,11 +71,17 @@ func (v view) names(self string) []string {
 // gives it.
 func (d *discoverer) elect(ctx context.Context, v view) (chosen bool, why string, err error) {
 	// Chosen at an earlier start. Since then others may have bootstrapped without it.
-	if d.server.chosen() && len(v.unavailable) == 0 && ctx.Err() == nil {
-		return true, "", nil
-	}
-	if why := d.mustWait(v); why != "" {
+	resumes := d.server.chosen() && len(v.unavailable) == 0 && ctx.Err() == nil
+	if why := d.mustWait(v); why != "" && !resumes {
 		return false, why, nil
+	}
+	if d.MayBootstrap != nil {
+		if err := d.MayBootstrap(ctx); err != nil {
+			return false, err.Error() + "; " + d.whoAnswers(v), nil
+		}
+	}
+	if resumes {
+		return true, "", nil
 	}
 	names := v.names(d.Self.Name)
 	if 2*len(names) <= len(d.List) {

@@ -17,8 +17,8 @@ import (
 	"jeton/cluster/peer"
 )
 
-// Config is what Run needs, by settings that are the same on every node. Dial, Lookup and
-// WrongSecret may be nil, Poll zero.
+// Config is what Run needs, by settings that are the same on every node. Dial, Lookup,
+// WrongSecret and MayBootstrap may be nil, Poll zero.
 type Config struct {
 	Self   peer.Node
 	List   []string // cluster.initial_master_nodes; a node that it does not name only joins
@@ -44,6 +44,8 @@ type Config struct {
 	Lookup  func(ctx context.Context, host string) ([]string, error)
 
 	WrongSecret func(address string) // as peer.Config.WrongSecret
+	// MayBootstrap returns why the node must not bootstrap now, or nil. The node can still join.
+	MayBootstrap func(context.Context) error
 }
 
 // Run returns once the node was admitted to a cluster, or was chosen to bootstrap one:

@@ -2,6 +2,7 @@ package formation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -106,6 +107,29 @@ func TestAChosenNodeThatIsStoppedDoesNotBootstrap(t *testing.T) {
 	cancel() // no other node seems to answer then
 	if _, err := Run(ctx, chosen); err == nil {
 		t.Fatal("it has bootstrapped")
+	}
+}
+
+func TestANodeBootstrapsOnlyOnceItMay(t *testing.T) {
+	t.Parallel()
+	for about, chosenBefore := range map[string]bool{"with a majority": false, "chosen at an earlier start": true} {
+		voter := forming(t, "n1")
+		voter.Ballot.List = voter.List
+		candidate := forming(t, "n0", servePreJoin(t, voter))
+		if chosenBefore {
+			candidate.Ballot = Ballot{List: candidate.List, Vote: candidate.Self.ID, Chosen: true}
+		}
+		refusals := 0
+		candidate.Waiting = func(why string) { refusals += strings.Count(why, "a cluster exists") }
+		candidate.MayBootstrap = func(context.Context) error {
+			if refusals < 3 {
+				return errors.New("a cluster exists")
+			}
+			return nil
+		}
+		if joined, err := Run(testkit.Within(t, 30*time.Second), candidate); joined != nil || err != nil || refusals != 3 {
+			t.Errorf("%s: %v, %v after %d refusals", about, joined, err, refusals)
+		}
 	}
 }
 

@@ -18,9 +18,13 @@ data:
     xpack.security.audit.logfile.max_size: 4766kb
 ---
 # The leader writes the cluster's CA certificate here, as ca.crt, for clients to mount.
+# While it has a CA, pods with empty volumes form no new cluster.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: jeton-ca
   labels:
     app.kubernetes.io/name: jeton
+  annotations:
+    # It outlives the release, as the volumes do.
+    helm.sh/resource-policy: keep

@@ -29,11 +29,11 @@ rules:
     resources: [pods]
     resourceNames: [jeton-0, jeton-1, jeton-2, jeton-3, jeton-4, jeton-5, jeton-6, jeton-7, jeton-8]
     verbs: [get]
-  # To publish the CA certificate.
+  # To publish the CA certificate, and to see whether a cluster exists.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [jeton-ca]
-    verbs: [patch]
+    verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

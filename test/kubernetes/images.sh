@@ -1,7 +1,8 @@
 #!/bin/sh
 # Saves the images of the tests in bin/kubernetes/images.tar, and leaves none in Docker:
 # images.sh RELEASE, from the root of the repository. Nothing is pulled. The manifests of that
-# release go to bin/kubernetes/release. Without RELEASE, only the test of its upgrade cannot run.
+# release go to bin/kubernetes/release, and its chart to bin/kubernetes/release-chart. Without
+# RELEASE, only the tests of its upgrade cannot run.
 set -eu
 for program in docker nginx curl busybox; do
 	command -v $program >/dev/null || { echo "No images were made: $program is not installed." >&2; exit 1; }
@@ -21,7 +22,8 @@ if [ -n "${1:-}" ]; then
 	mkdir "$work/release"
 	git archive "$1" | tar -x -C "$work/release"
 	(cd "$work/release" && sh packaging/scripts/image.sh docker jeton-test:release release >/dev/null)
-	rm -rf bin/kubernetes/release
+	rm -rf bin/kubernetes/release bin/kubernetes/release-chart
+	cp -r "$work/release/packaging/helm/jeton" bin/kubernetes/release-chart
 	cp -r "$work/release/packaging/kubernetes" bin/kubernetes/release
 fi
 

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 func TestDeletedPodsAndALostVolumeHeal(t *testing.T) {
@@ -79,8 +81,10 @@ func (r release) awaitUnready(pod string) {
 func TestALostPasswordIsResetAndABackupRestored(t *testing.T) {
 	r := newRelease(t)
 	r.apply(`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: backups}, spec: {accessModes: [ReadWriteMany], resources: {requests: {storage: 1Gi}}}}`)
-	values := []string{"--set", "backup.enabled=true,backup.interval=1m,backup.existingClaim=backups,backup.includeCA=true"}
-	r.install(values...)
+	r.install("--set", "backup.enabled=true,backup.interval=1m,backup.existingClaim=backups")
+	home := t.TempDir()
+	r.follow("Encrypt the backups", home)
+	r.awaitNodes(3)
 	ca := r.ca()
 	tr := r.startTraffic(ca)
 
@@ -92,14 +96,14 @@ func TestALostPasswordIsResetAndABackupRestored(t *testing.T) {
 		must(t, err)
 	}
 	r.upgrade("--set", "clusterSettings.auth\\.lease=4s") // the Jobs sign in with the new one
-	r.helm("rollback", "jeton", "1")
+	r.helm("rollback", "jeton", "2")
 	if r.secret("elastic_password") != password {
 		t.Error("the rollback has brought back the lost password")
 	}
 	tr.stop()
 	eventually(t, "the pod has the new password", prints("green", r.inPod("jeton-0", "health")...))
 	run(t, "", "sh", "-ec", fmt.Sprintf("%s >%s; %s <%[2]s", strings.Join(r.inPod("jeton-0", "backup", "save", "-"), " "), save(t, ""),
-		strings.Join(r.inPod("jeton-0", "backup", "restore", "-"), " ")))
+		strings.Join(r.inPod("jeton-0", "backup", "restore", "-", "--yes"), " ")))
 
 	backups := func() []string {
 		files, _ := filepath.Glob(filepath.Join(r.volume("backups"), "jeton-1", "*.backup"))
@@ -113,13 +117,20 @@ func TestALostPasswordIsResetAndABackupRestored(t *testing.T) {
 		}
 		return nil
 	})
-	newest := "/var/backups/jeton/jeton-1/" + filepath.Base(backups()[want-1])
+	newest := backups()[want-1]
+	r.jeton("backup", "restore", "/var/backups/jeton/jeton-1/"+filepath.Base(newest), "--passphrase-file", passphraseFile, "--dry-run")
+	encrypted := testkit.ReadFile(t, newest)
+	if strings.Contains(encrypted, "fleet-server") {
+		t.Error("the backup is not encrypted")
+	}
+	must(t, os.WriteFile(filepath.Join(home, "jeton.backup"), []byte(encrypted), 0o600))
 
-	r.helm("uninstall", "jeton")
-	r.kubectl("delete", "persistentvolumeclaims", "--selector", "app.kubernetes.io/name=jeton")
-	r.install(values...)
-	must(t, r.newClient(r.ca()).check(http.StatusUnauthorized, tr.valid[0]))
-	r.jeton("backup", "restore", newest, "--passphrase-file", "/run/secrets/jeton/backup_passphrase")
+	disk := r.volume("data-jeton-0")
+	r.follow("Start over", home)
+	if r.volume("data-jeton-0") == disk {
+		t.Error("the pod has its old volume")
+	}
+	r.awaitNodes(3)
 	eventually(t, "the old CA is back", func() error {
 		if r.ca() != ca {
 			return errors.New("the ConfigMap has another")

@@ -6,12 +6,20 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
-const passwordFile = "/run/secrets/jeton/elastic_password"
+const (
+	passwordFile   = "/run/secrets/jeton/elastic_password"
+	passphraseFile = "/run/secrets/jeton/backup_passphrase"
+	// testValues leave room for five pods on a small machine.
+	testValues = "image.repository=jeton-test,image.tag=current,resources.requests.cpu=50m"
+)
 
 // release is an installation named jeton, in a namespace that has no other.
 type release struct{ *namespace }
@@ -23,10 +31,10 @@ func newRelease(t *testing.T) release {
 	return r
 }
 
-// install is the command of the documents, with room for five pods on a small machine.
+// install is the command of the documents.
 func (r release) install(args ...string) {
 	r.t.Helper()
-	r.helm(append([]string{"install", "jeton", "packaging/helm/jeton", "--set", "image.repository=jeton-test,image.tag=current,resources.requests.cpu=50m"}, args...)...)
+	r.helm(append([]string{"install", "jeton", "packaging/helm/jeton", "--set", testValues}, args...)...)
 	r.awaitNodes(3)
 }
 
@@ -40,6 +48,23 @@ func (r release) helm(args ...string) {
 	r.t.Helper()
 	run(r.t, "", append([]string{"helm", "--namespace", r.name}, args...)...)
 }
+
+// follow runs the commands of a section of the manual in a directory.
+func (r release) follow(heading, dir string) {
+	r.t.Helper()
+	script := `chart=$PWD/packaging/helm/jeton namespace=$0
+		cd "$1"
+		kubectl() { command kubectl --namespace "$namespace" "$@"; }
+		helm() { command helm --namespace "$namespace" "$@"; }
+`
+	for _, rest := range strings.Split(testkit.ReadSection(r.t, "../../docs/operate/kubernetes.md", heading), "```sh\n")[1:] {
+		block, _, _ := strings.Cut(rest, "```")
+		script += packagedChart.ReplaceAllLiteralString(block, `"$chart"`)
+	}
+	run(r.t, "", "sh", "-ec", script, r.name, dir)
+}
+
+var packagedChart = regexp.MustCompile(`jeton-[0-9.]+\.tgz`)
 
 // host is the Service's name in other namespaces.
 func (r release) host() string { return "jeton." + r.name + ".svc" }

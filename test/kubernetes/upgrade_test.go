@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 func TestInstallUpgradeScaleAndReinstall(t *testing.T) {
@@ -103,4 +105,29 @@ func TestThePlainManifestsUpdateThoseOfTheLatestRelease(t *testing.T) {
 	applyWithImage("../../packaging/kubernetes", "current")
 	r.awaitNodes(3)
 	must(t, r.newClient(r.ca()).check(http.StatusOK, token))
+}
+
+func TestTheChartUpgradesThatOfTheLatestRelease(t *testing.T) {
+	r := newRelease(t)
+	const chart = "bin/kubernetes/release-chart"
+	r.helm("install", "jeton", chart, "--set", testValues, "--set", "image.tag=release,backup.enabled=true,backup.includeCA=true")
+	r.awaitNodes(3)
+	r.helm("upgrade", "jeton", chart, "--reset-then-reuse-values", "--set", "bootstrap=false")
+	r.awaitNodes(3)
+	ca, secrets := r.ca(), r.get("secret/jeton", ".data")
+	backup := r.jeton("backup", "save", "-", "--passphrase-file", passphraseFile) + "\n"
+	tr := r.startTraffic(ca)
+
+	for _, reuse := range []string{"--reuse-values", "--reset-then-reuse-values"} {
+		_, err := try("", "helm", "--namespace", r.name, "upgrade", "jeton", "packaging/helm/jeton", reuse)
+		testkit.WantError(t, err, "set backup.existingSecret=jeton")
+	}
+	r.upgrade("--set", "image.tag=current,backup.existingSecret=jeton")
+	r.awaitNodes(3)
+	tr.stop()
+	if r.get("secret/jeton", ".data") != secrets || r.ca() != ca {
+		t.Error("the upgrade has changed the Secret or the CA")
+	}
+	run(t, backup, r.inPod("jeton-0", "backup", "restore", "-", "--passphrase-file", passphraseFile, "--bring-back", "--dry-run")...)
+	r.awaitOwnerOfCA("jeton-0")
 }

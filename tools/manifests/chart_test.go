@@ -35,7 +35,7 @@ storage: {size: 10Gi, className: fast}
 resources: {limits: {memory: 1.5Gi}}
 service: {type: LoadBalancer, annotations: {a.example/internal: "true"}}
 certificateNames: [jeton.example, "::1"]
-backup: {enabled: true, existingClaim: backups, includeCA: true}
+backup: {enabled: true, existingClaim: backups, includeCA: true, existingSecret: "008"}
 serviceMonitor: {enabled: true, labels: {release: prometheus}, runbookPrefix: "https://git.example.com/jeton/blob/main/"}
 settings: {logger.level: debug}
 clusterSettings: {oauth.audiences: [https://a.example, $(b)], autopilot.max_trailing_logs: 1000000, autopilot.cleanup_dead_servers: true, auth.lease: ""}
@@ -184,6 +184,7 @@ func TestTheChartPassesHelmsLintAndTheSchemasOfKubernetes(t *testing.T) {
 func TestWrongValuesAreRefusedByName(t *testing.T) {
 	for values, name := range map[string]string{
 		"backup: {existingClaim: b}":         "backup.enabled",
+		"backup: {existingSecret: b}":        "backup.includeCA",
 		"apply: {file: accounts.yml}":        "--set-file",
 		"settings: {http.port: 1}":           "http.port",
 		"settings: {cluster: {name: a}}":     "cluster.name",
@@ -222,8 +223,12 @@ func TestScalingAndApplyingRestartNoPod(t *testing.T) {
 	}
 }
 
-func TestPodsOnlyJoinOnceBootstrapIsOff(t *testing.T) {
-	for values, forms := range map[string]bool{"{}": true, "bootstrap: null": true, "bootstrap: false": false} {
+func TestBootstrapMattersOnlyWithoutTheConfigMapOfTheCA(t *testing.T) {
+	const own = "tls: {existingSecret: cert}\n"
+	for values, forms := range map[string]bool{
+		"": true, "bootstrap: true": true, "bootstrap: false": true,
+		own: true, own + "bootstrap: null": true, own + "bootstrap: false": false,
+	} {
 		settings := render(t, values)["configmap.yaml"]
 		if strings.Contains(settings, "cluster.initial_master_nodes") != forms || !strings.Contains(settings, "discovery.seed_hosts") {
 			t.Errorf("with %s:\n%s", values, settings)

@@ -90,12 +90,33 @@ func TestNeitherARollbackNorAnUpgradeWritesTheSecret(t *testing.T) {
 		t.Errorf("an upgrade would replace the Secret: %v", err)
 	}
 
-	delete(live.Data, "backup_passphrase")
+	delete(live.Data, "prometheus_password")
 	if text, err := renderSecret(t, live, ""); text != "" || err != nil {
 		t.Errorf("without a key that is not needed: %v", err)
 	}
-	if _, err := renderSecret(t, live, everything); err == nil || !strings.Contains(err.Error(), "lacks the key backup_passphrase") {
+	if _, err := renderSecret(t, live, everything); err == nil || !strings.Contains(err.Error(), "lacks the key prometheus_password") {
 		t.Errorf("without a key that is needed: %v", err)
+	}
+}
+
+func TestTheBackupPassphraseComesFromASecretThatTheUserNames(t *testing.T) {
+	if _, generated := decode[core.Secret](t, render(t, "")["secret.yaml"], 0).Data["backup_passphrase"]; generated {
+		t.Error("the chart has generated a passphrase, of which nobody has a copy")
+	}
+	const encrypted = "backup: {enabled: true, includeCA: true"
+	if _, err := tryRender(t, "auth", encrypted+"}"); err == nil || !strings.Contains(err.Error(), "backup.existingSecret=auth-jeton") {
+		t.Errorf("without a Secret: %v", err)
+	}
+	for values, want := range map[string]string{
+		encrypted + ", existingSecret: own}":                      "own",
+		encrypted + "}\nexistingSecret: all":                      "all",
+		encrypted + ", existingSecret: own}\nexistingSecret: all": "own",
+	} {
+		volumes := decode[apps.StatefulSet](t, render(t, values)["statefulset.yaml"], 0).Spec.Template.Spec.Volumes
+		sources := volumes[slices.IndexFunc(volumes, func(v core.Volume) bool { return v.Name == "secrets" })].Projected.Sources
+		if last := sources[len(sources)-1].Secret; last.Name != want || last.Items[0].Path != "backup_passphrase" {
+			t.Errorf("with %q, the passphrase comes from %v", values, last)
+		}
 	}
 }
 

@@ -74,15 +74,18 @@ func (a *API) ServiceNames(service string) []string {
 	return []string{service, qualified, qualified + ".svc", qualified + ".svc.cluster.local"}
 }
 
-// object has the fields of a pod, a StatefulSet or a namespace that matter here.
+// object has the fields of a pod, a StatefulSet, a ConfigMap or a namespace that matter here.
 type object struct {
 	Metadata struct {
 		// DeletionTimestamp is when the grace period of an object that is being deleted ends.
-		DeletionTimestamp time.Time `json:"deletionTimestamp"`
+		DeletionTimestamp time.Time         `json:"deletionTimestamp"`
+		ResourceVersion   string            `json:"resourceVersion"`
+		Annotations       map[string]string `json:"annotations"`
 	} `json:"metadata"`
 	Spec struct {
 		Replicas int `json:"replicas"`
 	} `json:"spec"`
+	Data map[string]string `json:"data"`
 }
 
 // Replicas returns how many pods the StatefulSet is meant to have: none once it or its namespace
@@ -103,15 +106,6 @@ func (a *API) Replicas(ctx context.Context, statefulSet string) (int, error) {
 func (a *API) Deadline(ctx context.Context, pod string) (time.Time, error) {
 	found, err := a.do(ctx, http.MethodGet, a.url("api/v1", "pods", pod), nil)
 	return found.Metadata.DeletionTimestamp, err
-}
-
-// Publish sets one key of an existing ConfigMap.
-func (a *API) Publish(ctx context.Context, configMap, key, value string) error {
-	patch, err := json.Marshal(map[string]map[string]string{"data": {key: value}})
-	if err == nil {
-		_, err = a.do(ctx, http.MethodPatch, a.url("api/v1", "configmaps", configMap), patch)
-	}
-	return err
 }
 
 // url returns the address of the namespace, or of what is below it.

@@ -11,10 +11,29 @@ import (
 	"testing"
 )
 
+// serve returns the API of a pod in the namespace shop.
+func serve(t *testing.T, handler http.HandlerFunc) *API {
+	t.Helper()
+	server := httptest.NewTLSServer(handler)
+	t.Cleanup(server.Close)
+	dir := t.TempDir()
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	for name, content := range map[string]string{"namespace": "shop", "token": "secret\n", "ca.crt": string(ca)} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	api, err := open(server.URL, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return api
+}
+
 // The real API server is in test/kubernetes. This one gives the responses that are hard to
 // get from it.
 func TestOnlyADeletedStatefulSetHasNoReplicas(t *testing.T) {
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	api := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch name := filepath.Base(r.URL.Path); {
 		case r.Header.Get("Authorization") != "Bearer secret", name == "forbidden":
 			w.WriteHeader(http.StatusForbidden)
@@ -29,19 +48,7 @@ func TestOnlyADeletedStatefulSetHasNoReplicas(t *testing.T) {
 		default:
 			w.WriteHeader(http.StatusNotFound)
 		}
-	}))
-	defer server.Close()
-	dir := t.TempDir()
-	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	for name, content := range map[string]string{"namespace": "shop", "token": "secret\n", "ca.crt": string(ca)} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	api, err := open(server.URL, dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	})
 
 	for name, want := range map[string]int{"jeton": 5, "deleting": 0, "deleted": 0} {
 		if got, err := api.Replicas(t.Context(), name); got != want || err != nil {

@@ -3,9 +3,6 @@
 # From 3 to 9; an odd number is best. Nodes join and leave the cluster by themselves.
 replicas: 3
 
-# Whether pods with empty volumes may form a new cluster. Set it to false once the cluster exists.
-bootstrap: true
-
 # Limits the feature level, so that an upgrade can be rolled back; see docs/operate/upgrade.md. 0 means no limit.
 maxFeatureLevel: 0
 
@@ -50,6 +47,10 @@ tls:
   # A name in that certificate that leads to the Service; by default NAME.NAMESPACE.svc.
   serverName: ""
 
+# Only with tls.existingSecret: whether pods with empty volumes may form a new cluster. Set it to
+# false once the cluster exists. Other releases ignore it, because their ConfigMap NAME-ca decides.
+bootstrap: true
+
 # The OpenID Connect provider at which people sign in. Set oauth.issuer in clusterSettings to the
 # address at which browsers reach Jeton, and register ADDRESS/_jeton/login/callback at the provider.
 oidc:
@@ -74,8 +75,11 @@ backup:
   # A ReadWriteMany claim, in which each pod gets a directory. Without one, backups are on
   # the node's own volume, and are lost with it.
   existingClaim: ""
-  # Include the CA's key, encrypted with the key backup_passphrase of the Secret.
+  # Include the CA's key, and encrypt the whole backup with your passphrase.
   includeCA: false
+  # A Secret with the key backup_passphrase; by default the existingSecret above. Keep a copy
+  # outside Kubernetes, because nobody can restore a backup without its passphrase.
+  existingSecret: ""
 
 # For the Prometheus Operator. An existing Secret also needs the keys prometheus_password and
 # users, which has the line that `htpasswd -nB prometheus` prints for that password.

@@ -107,11 +107,16 @@ xpack.security.audit.logfile.max_size: {{ divf $bytes 20 $files 1024 | int | min
 {{ toYaml (dict (print "xpack.security.authc.realms.oidc." (.name | default "SSO")) (merge $own $more)) }}
 {{- end -}}
 
+{{/* Empty if the nodes only join. Without tls.existingSecret, they decide by the ConfigMap of the CA. */}}
+{{- define "jeton.bootstraps" -}}
+{{- if or (not .Values.tls.existingSecret) (ne (toString .Values.bootstrap) "false") }}true{{ end -}}
+{{- end -}}
+
 {{/* The nodes' jeton.yml. It must not depend on replicas, or scaling would restart every pod. */}}
 {{- define "jeton.settings" -}}
 {{- $name := include "jeton.name" . -}}
 cluster.name: {{ $name }}
-{{- if ne (toString .Values.bootstrap) "false" }}
+{{- if include "jeton.bootstraps" . }}
 # The nodes that bootstrap the cluster. Do not change this when you add nodes.
 cluster.initial_master_nodes: [{{ $name }}-0, {{ $name }}-1, {{ $name }}-2]
 {{- end }}

@@ -19,10 +19,14 @@ data:
 {{- if not .Values.tls.existingSecret }}
 ---
 # The leader writes the cluster's CA certificate here, as ca.crt, for clients to mount.
+# While it has a CA, pods with empty volumes form no new cluster.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "jeton.name" . }}-ca
   labels:
     {{- include "jeton.label" . | nindent 4 }}
+  annotations:
+    # It outlives the release, as the volumes do.
+    helm.sh/resource-policy: keep
 {{- end }}

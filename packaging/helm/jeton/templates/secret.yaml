@@ -3,7 +3,6 @@
 {{- with lookup "v1" "Secret" .Release.Namespace $name }}
 {{- $data := .data | default dict }}
 {{- $needed := list "join_secret" "elastic_password" }}
-{{- if $.Values.backup.includeCA }}{{ $needed = append $needed "backup_passphrase" }}{{ end }}
 {{- if $.Values.serviceMonitor.enabled }}{{ $needed = concat $needed (list "prometheus_password" "users") }}{{ end }}
 {{- range $needed }}
 {{- if not (get $data .) }}
@@ -12,7 +11,7 @@
 {{- end }}
 {{- else }}
 {{- $data := dict }}
-{{- range list "join_secret" "elastic_password" "backup_passphrase" "prometheus_password" }}
+{{- range list "join_secret" "elastic_password" "prometheus_password" }}
 {{- $_ := set $data . (randAlphaNum 40 | b64enc) }}
 {{- end }}
 {{- $_ := set $data "users" (htpasswd "prometheus" (b64dec $data.prometheus_password) | b64enc) -}}

@@ -29,11 +29,11 @@ rules:
     resources: [pods]
     resourceNames: [{{ range until 9 }}{{ if . }}, {{ end }}{{ $name }}-{{ . }}{{ end }}]
     verbs: [get]
-  # To publish the CA certificate.
+  # To publish the CA certificate, and to see whether a cluster exists.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [{{ $name }}-ca]
-    verbs: [patch]
+    verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

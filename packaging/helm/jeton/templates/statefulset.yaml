@@ -192,9 +192,23 @@ spec:
             name: {{ $name }}
           {{- end }}
         - name: secrets
+          {{- if .Values.backup.includeCA }}
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret:
+                  name: {{ include "jeton.secret" . }}
+              # The later source wins if both have the key. If it is missing, the pod's events name it.
+              - secret:
+                  name: {{ .Values.backup.existingSecret | default .Values.existingSecret | quote }}
+                  items:
+                    - key: backup_passphrase
+                      path: backup_passphrase
+          {{- else }}
           secret:
             secretName: {{ include "jeton.secret" . }}
             defaultMode: 0440
+          {{- end }}
         {{- if $tls }}
         - name: tls
           secret:

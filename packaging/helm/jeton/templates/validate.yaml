@@ -7,6 +7,14 @@
 {{- fail "no backups would be made: set backup.enabled, or remove backup.existingClaim and backup.includeCA" -}}
 {{- end -}}
 
+{{- if and .Values.backup.includeCA (not .Values.backup.existingSecret) (not .Values.existingSecret) -}}
+{{- fail (printf "backup.includeCA encrypts the backups, which are lost with their passphrase: set backup.existingSecret to a Secret with the key backup_passphrase, and keep a copy of it outside Kubernetes. If the Secret %[1]s already has that key, copy it, and set backup.existingSecret=%[1]s" (include "jeton.name" .)) -}}
+{{- end -}}
+
+{{- if and .Values.backup.existingSecret (not .Values.backup.includeCA) -}}
+{{- fail "the backups would not be encrypted: set backup.includeCA, or remove backup.existingSecret" -}}
+{{- end -}}
+
 {{- if regexMatch `^[^:\n]*\.ya?ml$` (.Values.apply.file | default "") -}}
 {{- fail "apply.file must be the text of a file, not its name: use --set-file" -}}
 {{- end -}}
