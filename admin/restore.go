@@ -20,6 +20,7 @@ type RestoreRequest struct {
 	ID        string
 	BringBack bool // also restore what was revoked after the backup
 	DryRun    bool // only report what would change
+	Confirmed bool // the restore may delete and overwrite; see UnconfirmedError
 	// Passphrase decrypts the key of the backup's CA, to which the cluster then rotates;
 	// "" keeps the present CA. A CA that may have been replaced on purpose returns only
 	// with BringBack.
@@ -91,7 +92,7 @@ func (s *Service) RestoreBackup(ctx context.Context, who security.Identity, r Re
 		return RestoreReport{}, err
 	}
 	if done := state.Restored(); done != nil && done.ID == r.ID && !r.DryRun {
-		return s.restoredBefore(ctx, r, done)
+		return s.restoredBefore(ctx, who, r, done)
 	}
 	s.logger.Info("restoring a backup", "id", r.ID, "by", who.Username, "bring_back", r.BringBack, "dry_run", r.DryRun)
 	report, err := s.restore(ctx, who, r)
@@ -104,9 +105,9 @@ func (s *Service) RestoreBackup(ctx context.Context, who security.Identity, r Re
 const maxRestoreID = 64
 
 // restoredBefore returns the report of a finished restore, once every member has applied it.
-// If the request has a passphrase, it also retries the rotation to the backup's CA, which may
-// have failed.
-func (s *Service) restoredBefore(ctx context.Context, r RestoreRequest, done *fsm.Restored) (RestoreReport, error) {
+// It also retries what follows the log entry: the settings and, if the request has a passphrase,
+// the rotation to the backup's CA.
+func (s *Service) restoredBefore(ctx context.Context, who security.Identity, r RestoreRequest, done *fsm.Restored) (RestoreReport, error) {
 	in, err := backup.NewReader(r.Body)
 	if err != nil {
 		return RestoreReport{}, backupError(err)
@@ -118,12 +119,21 @@ func (s *Service) restoredBefore(ctx context.Context, r RestoreRequest, done *fs
 	if err != nil {
 		return RestoreReport{}, backupError(err)
 	}
+	for err == nil { // the settings count only once the checksum is verified
+		_, err = in.Next()
+	}
+	if !errors.Is(err, io.EOF) {
+		return RestoreReport{}, backupError(err)
+	}
 	// The first attempt may have ended before its revocations reached every member. This
 	// command changes nothing, but waits for them.
 	again := staging{service: s, commit: &fsm.CommitRestore{ID: done.ID, By: done.By, Source: done.Source, BringBack: done.BringBack}}
 	report, err := again.switchOver(ctx)
 	if errors.Is(err, errOtherRestore) { // it followed this one, and did not prevent it
 		return RestoreReport{}, &RestoreError{ID: r.ID, Err: peer.ErrOutcomeUnknown}
+	}
+	if err == nil {
+		s.takeSettings(ctx, who, in.ClusterSettings(), &report)
 	}
 	if err == nil && ca != nil {
 		report.CA = s.followCA(ctx, in.CA(), ca, report)
@@ -142,6 +152,13 @@ func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreR
 	if err != nil {
 		return report, backupError(err)
 	}
+	st := staging{service: s, upload: body, commit: &fsm.CommitRestore{
+		ID: r.ID, Stage: rand.Text(), By: who.Creator(), Source: in.Meta().BackupSource, Records: in.Meta().Counts,
+		BringBack: r.BringBack, Reserved: security.ReservedUser,
+	}}
+	if st.returnsAll, err = s.beginReview(ctx, st.commit, r.Confirmed); err != nil {
+		return report, err
+	}
 	// The first chunk would drop an unfinished restore too, but its memory must count as
 	// free before that.
 	if left, there := s.state.Current().Staging(); there {
@@ -149,40 +166,39 @@ func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreR
 			return report, withoutEffect(err)
 		}
 	}
-	st := staging{service: s, upload: body, commit: &fsm.CommitRestore{
-		ID: r.ID, Stage: rand.Text(), By: who.Creator(), Source: in.Meta().BackupSource, Records: in.Meta().Counts,
-		BringBack: r.BringBack, Reserved: security.ReservedUser,
-	}}
 	if err := st.stageAll(ctx, in); err != nil {
 		st.drop(ctx)
 		return report, backupError(err)
 	}
 	st.commit.Records = in.Meta().Counts // exact, now that all are read
 	st.commit.Now = s.now().UnixMilli()
-	if r.DryRun {
-		defer st.drop(ctx)
-		report, err = st.preview()
-	} else {
-		report, err = st.switchOver(ctx)
+	if !st.returnsAll {
+		st.commit.Review.Take, st.commit.Review.Keep = security.ReviewDifferences(ctx, s.state.Current(), st.commit.Stage)
 	}
-	if err == nil {
-		security.CompleteAnyway(ctx) // the restored state may not have the caller
-		report.CA = s.followCA(ctx, in.CA(), ca, report)
-	}
-	return report, err
+	return st.finish(ctx, r, func(report *RestoreReport) {
+		s.takeSettings(ctx, who, in.ClusterSettings(), report)
+		report.CA = s.followCA(ctx, in.CA(), ca, *report)
+	})
 }
 
-// preview returns what the restore would do. This node's state has the whole stage,
-// because propose waits for that.
-func (st *staging) preview() (RestoreReport, error) {
-	before := st.service.state.Current()
-	after, code := st.commit.PreviewState(before)
-	if err := st.refused(code, false); err != nil {
-		return RestoreReport{}, err
+// finish commits the staged backup, unless it is a dry run or the preview refuses it.
+func (st *staging) finish(ctx context.Context, r RestoreRequest, complete func(*RestoreReport)) (RestoreReport, error) {
+	// A preview costs as much as the restore. An empty cluster has nothing to confirm, and the log entry checks the rest.
+	if r.DryRun || st.commit.Review == nil || st.service.state.Current().IsUsed() {
+		if plan, err := st.preview(r.Confirmed || r.DryRun, complete); err != nil || r.DryRun {
+			st.drop(ctx)
+			return plan, err
+		}
 	}
-	report := reportOf(before, after, st.service.now())
-	report.DryRun = true
-	return report, nil
+	report, err := st.switchOver(ctx)
+	switch {
+	case err == nil:
+		security.CompleteAnyway(ctx) // the restored state may not have the caller
+		complete(&report)
+	case errors.Is(err, errNoSuperuser), errors.Is(err, errChangedMeanwhile):
+		st.drop(ctx)
+	}
+	return report, err
 }
 
 func (st *staging) switchOver(ctx context.Context) (RestoreReport, error) {
@@ -215,6 +231,10 @@ func (st *staging) refused(code fsm.Code, again bool) error {
 		return peer.ErrOutcomeUnknown // an earlier attempt may have been the one
 	case code == fsm.NotFound:
 		return errOtherRestore
+	case code == fsm.NoSuperuser:
+		return errNoSuperuser
+	case code == fsm.Unconfirmed:
+		return errChangedMeanwhile
 	case code == fsm.Full:
 		return &security.ArgumentError{Reason: "the state descends from the largest possible number of clusters, and this backup is from another one; nothing was changed"}
 	default:

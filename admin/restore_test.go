@@ -27,6 +27,7 @@ func (n *node) backup(passphrase string) string {
 }
 
 func (n *node) restoreFrom(r RestoreRequest) (RestoreReport, error) {
+	r.Confirmed = true
 	return n.RestoreBackup(n.world.T.Context(), n.operator, r)
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"math"
 	"net/http"
@@ -37,9 +38,13 @@ type RestoreOptions struct {
 	Passphrase Secret // that of the backup, to restore its CA too
 	BringBack  bool   // also restore what was revoked, rotated or disabled since the backup
 	DryRun     bool   // only say what would happen
+	Confirmed  bool   // the restore may delete and overwrite what the cluster has
 }
 
 // RestoreBackup replaces the cluster's records with those of a backup, which it sends as it reads it.
+//
+// Unless it is Confirmed, a restore that would delete or overwrite anything fails with an [Error] whose Code is
+// "unconfirmed". The result is then its plan, like that of a dry run.
 func (c *Client) RestoreBackup(ctx context.Context, backup io.Reader, o RestoreOptions) (Restore, error) {
 	var line bytes.Buffer // precedes the backup; writing to a Buffer does not fail
 	if passphrase := o.Passphrase.Reveal(); !utf8.ValidString(passphrase) {
@@ -54,8 +59,17 @@ func (c *Client) RestoreBackup(ctx context.Context, backup io.Reader, o RestoreO
 	if o.DryRun {
 		query.Set("dry_run", "true")
 	}
-	return fetch[Restore](ctx, c, http.MethodPost, withQuery(backupPath+"/_restore", query), nil, func(req *http.Request) {
+	report, err := fetch[Restore](ctx, c, http.MethodPost, withQuery(backupPath+"/_restore", query), nil, func(req *http.Request) {
 		req.Body, req.GetBody = io.NopCloser(io.MultiReader(&line, backup)), nil
 		req.Header.Set("Content-Type", "application/x-ndjson")
+		if o.Confirmed {
+			req.Header.Set("X-Jeton-Confirm", "true")
+		}
 	})
+	if refused := (*Error)(nil); errors.As(err, &refused) && refused.Code == "unconfirmed" {
+		var body struct{ Error struct{ Plan Restore } }
+		_ = json.Unmarshal(refused.Body, &body) // the plan of a body that is cut off stays empty
+		report = body.Error.Plan
+	}
+	return report, err
 }

@@ -96,6 +96,9 @@ func (t *ServiceToken) ETag() string {
 // ETag is a digest of the role's descriptor.
 func (r *Role) ETag() string { return etag(r.Descriptor) }
 
+// ETag is a digest of the privilege's actions and metadata.
+func (p *ApplicationPrivilege) ETag() string { return etag(p.Actions, p.Metadata) }
+
 // ETag is a digest of the account's roles, description, and whether it is disabled.
 func (a *ServiceAccount) ETag() string {
 	return a.Added.etag(append([]string{}, a.Roles...), a.Disabled, a.Description)

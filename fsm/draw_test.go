@@ -349,6 +349,7 @@ func anyRestoreCommand() *rapid.Generator[Command] {
 			return &CommitRestore{
 				ID: anyID.Draw(t, "id"), Stage: stages.Draw(t, "stage"), Digest: rapid.SampledFrom([]string{asWhole, asWhole, ""}).Draw(t, "digest"),
 				Now: anyTime.Draw(t, "now"), BringBack: rapid.Bool().Draw(t, "bring back"), Reserved: "a",
+				Review: rapid.SampledFrom([]*RestoreReview{nil, {}, {Confirmed: true}, {Confirmed: true, OldBackup: true}}).Draw(t, "review"),
 				Source: BackupSource{
 					ClusterUUID: rapid.SampledFrom([]string{"uuid", "uuid", "other", "third", longUUID}).Draw(t, "cluster"),
 					Lineage:     rapid.SampledFrom([][]string{nil, {"fourth"}, {"other"}, {"other", longUUID}}).Draw(t, "previous"),
@@ -408,6 +409,9 @@ func (s *story) aimedRestore(c Command) Command {
 		aimed := *c
 		if stage := s.Current().stage; stage != nil && c.Digest == asWhole {
 			aimed.Chunks, aimed.Digest, aimed.Records = stage.Chunks, stage.Digest, stage.records.Counts()
+		}
+		if c.Review != nil {
+			aimed.Review = s.takingAll(c.Stage, *c.Review)
 		}
 		return &aimed
 	}

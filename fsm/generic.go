@@ -129,13 +129,14 @@ func (c *DeleteRecord) apply(next *State) Code {
 	return OK
 }
 
-// records restores by the rules of credentials, because a record may admit callers. A backup
+// records restores by the rules of credentials, because a record may admit callers. An old backup
 // without any record of a kind deletes none of that kind: its release may not have known the kind.
 func (p *planner) records(after *State) {
+	mayBeOld := p.Review == nil || p.Review.OldBackup
 	after.records = merged(&p.report, p.present.records, p.backup.records, merge[*Record]{
 		kindOf: func(r *Record) string { return r.Kind },
 		name:   func(r *Record) string { return r.Name },
-		both: func(present, backup *Record) (*Record, string) {
+		both: asReviewed(p, takeRecord, func(present, backup *Record) (*Record, string) {
 			switch {
 			case present.ETag() == backup.ETag():
 				return present, ""
@@ -144,8 +145,8 @@ func (p *planner) records(after *State) {
 			default:
 				return present, StaysAsIs
 			}
-		},
+		}),
 		gone:  func(r *Record) (*Record, string) { return goneCredential(p, r, 0) },
-		stays: func(r *Record) bool { return !p.backup.HasRecords(r.Kind) },
+		stays: func(r *Record) bool { return mayBeOld && !p.backup.HasRecords(r.Kind) },
 	})
 }

@@ -27,6 +27,10 @@ func LevelOf(c Command) int {
 		if c.IfNoIssuer {
 			return ConditionsLevel
 		}
+	case *CommitRestore:
+		if c.Review != nil {
+			return ReviewLevel
+		}
 	case *StageRestore:
 		for _, r := range c.Records {
 			level = max(level, r.level())

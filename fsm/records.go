@@ -369,6 +369,10 @@ const (
 	Overwritten = "overwritten"
 	// Dropped: it was created after the backup and is deleted.
 	Dropped = "dropped"
+	// Narrowed: a user or an account loses the roles that the backup lacks, or is disabled as in the backup.
+	Narrowed = "narrowed"
+	// NotRestored: it keeps its present version, which may admit what the backup's refuses.
+	NotRestored = "not_restored"
 )
 
 // Sensitive is text that must not be shown: a hash or a private key. fmt and slog print

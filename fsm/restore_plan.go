@@ -57,6 +57,12 @@ func (source BackupSource) bounded() bool {
 	return len(source.ClusterUUID) <= MaxUUID && !slices.ContainsFunc(source.Lineage, func(uuid string) bool { return len(uuid) > MaxUUID })
 }
 
+// SharesAncestor reports whether the backup is of this cluster, or of one with which it has a common ancestor.
+func (s *State) SharesAncestor(source BackupSource) bool {
+	_, known := s.mergedLineage(source)
+	return known
+}
+
 // mergedLineage returns the lineage after the restore, and whether this cluster and the
 // backup's have a common ancestor. If they do, a credential that is missing here may have
 // been revoked.
@@ -136,7 +142,7 @@ func goneCredential[T any](p *planner, record T, until int64) (T, string) {
 
 func (p *planner) bothTokens(present, backup PackedToken) (PackedToken, string) {
 	switch {
-	case p.accountWasGone(present.unpack().Account) && !p.asBackup:
+	case !p.asBackup && !p.narrows() && p.accountWasGone(present.unpack().Account):
 		// Its account was deleted, which ended the token, and is restored.
 		return PackedToken{}, StaysRevoked
 	case sameSecret(present.unpack(), backup.unpack()):
@@ -164,11 +170,13 @@ func sameSecret(a, b ServiceToken) bool {
 	return a.Previous == nil || a.Previous.Hash == b.Previous.Hash && a.Previous.Until == b.Previous.Until
 }
 
-// bothUsers takes the user's roles from the backup and, unless asBackup, keeps the present
-// password and whether the user is disabled.
+// bothUsers keeps the present password and whether the user is disabled, unless asBackup.
 func (p *planner) bothUsers(present, backup *User) (*User, string) {
 	if p.asBackup {
 		return p.userOfBackup(present, backup)
+	}
+	if p.narrows() {
+		return p.narrowUser(present, backup)
 	}
 	if present.ID != backup.ID {
 		return present, StaysAsIs // another user with the same name
@@ -236,26 +244,38 @@ func (p *planner) contents(after *State) {
 	after.serviceAccounts = merged(&p.report, p.present.serviceAccounts, p.backup.serviceAccounts, merge[*ServiceAccount]{
 		kind: KindServiceAccount, name: func(a *ServiceAccount) string { return a.Name },
 		both: func(present, backup *ServiceAccount) (*ServiceAccount, string) {
+			if p.narrows() {
+				return narrowAccount(present, backup)
+			}
 			account, what := *backup, ""
 			if present.Disabled && !backup.Disabled && !p.asBackup {
 				account.Disabled, what = true, StaysAsIs
 			}
 			return sameOr(present, &account, what)
 		},
-		gone: returned[ServiceAccount],
+		gone: goneContent[ServiceAccount](p),
 	})
 	after.roles = merged(&p.report, p.present.roles, p.backup.roles, merge[*Role]{
-		kind: KindRole, name: func(r *Role) string { return r.Name }, both: asInBackup[Role], gone: returned[Role],
+		kind: KindRole, name: func(r *Role) string { return r.Name },
+		both: asReviewed(p, takeWhole[Role], asInBackup[Role]), gone: goneContent[Role](p),
 	})
 	after.privileges = merged(&p.report, p.present.privileges, p.backup.privileges, merge[*ApplicationPrivilege]{
 		kind: KindApplicationPrivilege, name: func(r *ApplicationPrivilege) string { return r.Application + "/" + r.Name },
-		both: asInBackup[ApplicationPrivilege], gone: returned[ApplicationPrivilege],
+		both: asReviewed(p, takeWhole[ApplicationPrivilege], asInBackup[ApplicationPrivilege]), gone: goneContent[ApplicationPrivilege](p),
 	})
 }
 
 func asInBackup[T any](present, backup *T) (*T, string) { return sameOr(present, backup, "") }
 
-func returned[T any](backup *T) (*T, string) { return backup, Returned }
+// goneContent returns the rule for a role, privilege or account that only the backup has.
+func goneContent[T any](p *planner) func(backup *T) (*T, string) {
+	return func(backup *T) (*T, string) {
+		if p.narrows() {
+			return nil, StaysRevoked
+		}
+		return backup, Returned
+	}
+}
 
 func (p *planner) reservedPassword(after *State) string {
 	if passwordOf(p.present, p.Reserved) == passwordOf(after, p.Reserved) {

@@ -5,7 +5,7 @@ package fsm
 func (p *planner) workloads(after *State) {
 	after.issuers = merged(&p.report, p.present.issuers, p.backup.issuers, merge[*Issuer]{
 		kind: KindIssuer, name: (*Issuer).key,
-		both: p.bothIssuers,
+		both: asReviewed(p, takeIssuer, p.bothIssuers),
 		gone: func(i *Issuer) (*Issuer, string) { return goneCredential(p, restoredIssuer(new(Issuer), i), 0) },
 	})
 	// A trust may have been changed to an issuer that the restore drops. A later issuer of that
@@ -18,9 +18,10 @@ func (p *planner) workloads(after *State) {
 		}
 		return t, what
 	}
+	bothTrusts := asReviewed(p, p.takeTrust, p.bothTrusts)
 	after.setTrusts(merged(&p.report, p.present.trusts, p.backup.trusts, merge[*Trust]{
 		kind: KindTrust, name: (*Trust).key,
-		both: func(present, backup *Trust) (*Trust, string) { return withIssuer(p.bothTrusts(present, backup)) },
+		both: func(present, backup *Trust) (*Trust, string) { return withIssuer(bothTrusts(present, backup)) },
 		gone: func(t *Trust) (*Trust, string) { return withIssuer(goneCredential(p, t, 0)) },
 	}))
 	// No restore makes a used JWT usable again.

@@ -12,6 +12,7 @@ import (
 
 	"jeton/admin"
 	"jeton/httpapi/response"
+	"jeton/internal/errcode"
 	"jeton/security"
 	"jeton/security/token"
 )
@@ -29,6 +30,9 @@ func (s *server) saveBackup(ctx context.Context, r *request) (answer, error) {
 		return err
 	}}, err
 }
+
+// confirmHeader confirms a restore. It is no parameter, because 0.9.0 refuses unknown ones.
+const confirmHeader = "X-Jeton-Confirm"
 
 // restoreBackup restores the backup in the body. A JSON object with the `passphrase` may precede
 // it, on a line of its own.
@@ -48,6 +52,7 @@ func (s *server) restoreBackup(ctx context.Context, r *request) (answer, error) 
 		ID:         r.params["id"],
 		BringBack:  r.flag("bring_back"),
 		DryRun:     r.flag("dry_run"),
+		Confirmed:  r.header.Get(confirmHeader) == "true",
 		Passphrase: token.SecretFrom(passphrase),
 		Body:       body,
 		Size:       max(0, r.stream.size-skipped),
@@ -127,6 +132,21 @@ func tokenNamesOf(l admin.TokenNames) response.TokenNames {
 
 // timestamp formats Unix milliseconds as RFC 3339.
 func timestamp(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+
+// maxPlanned bounds each list of names in a refusal, because clients read only the beginning of an error. A dry
+// run has more names.
+const maxPlanned = 100
+
+func restoreUnconfirmed(_ *request, e *admin.UnconfirmedError) *fault {
+	plan := restoreBodyOf(e.Plan)
+	for i := range plan.Records {
+		names := &plan.Records[i].Names
+		*names = (*names)[:min(len(*names), maxPlanned)]
+	}
+	f := conflict(e)
+	f.code, f.root, f.extra = errcode.Unconfirmed, conflict(e), object{{"plan", plan}}
+	return f
+}
 
 func restoreUnknown(_ *request, e *admin.RestoreError) *fault {
 	return &fault{

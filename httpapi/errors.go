@@ -29,6 +29,7 @@ import (
 var errorTable = []errorRow{
 	forError(func(_ *request, e *fault) *fault { return e }),
 	forError(restoreUnknown), // before what it wraps
+	forError(restoreUnconfirmed),
 	forSentinel(security.ErrOutcomeUnknown, outcomeUnknown),
 	forError(func(r *request, e *security.NotReadyError) *fault {
 		return unavailable("master_not_discovered_exception")(r, e)

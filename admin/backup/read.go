@@ -28,6 +28,7 @@ type Reader struct {
 	ca            CA
 	settings      fsm.Settings
 	tokenSettings fsm.TokenSettings
+	otherSettings map[string]string // see settingLines
 	seen          fsm.Counts
 	kinds         map[string]int // counts the records that are an fsm.Record
 	attribution   attribution    // of the records that follow
@@ -37,7 +38,7 @@ type Reader struct {
 // NewReader reads what comes before the records. Errors: ErrNoBackup, ErrEncrypted, ErrVersion,
 // ErrDamaged, and those of reading.
 func NewReader(from io.Reader) (*Reader, error) {
-	r := &Reader{in: bufio.NewReaderSize(from, 64<<10), digest: sha256.New(), kinds: map[string]int{}}
+	r := &Reader{in: bufio.NewReaderSize(from, 64<<10), digest: sha256.New(), kinds: map[string]int{}, otherSettings: map[string]string{}}
 	first, err := readHeader(r.in)
 	if err != nil {
 		return nil, err
@@ -131,6 +132,7 @@ func (r *Reader) nextAfterAttributions() (*line, error) {
 			s.attach(&l.Restorable)
 			return l, nil
 		case l.Record.Kind == supplementKind:
+			r.noteSetting(l.Record.Name)
 			err = decodeKnown(l.Record.Fields.JSON, &s)
 		default:
 			r.attribution = attribution{}

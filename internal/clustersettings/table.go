@@ -193,7 +193,13 @@ type Setting struct {
 // All returns all settings of a state, in the order of their names.
 func All(state *fsm.State) []Setting {
 	budget, _ := state.Budget()
-	k := stored{state.Settings(), state.Autopilot(), state.TokenSettings(), budget}
+	return stored{state.Settings(), state.Autopilot(), state.TokenSettings(), budget}.all()
+}
+
+// OfAuth is All for a state in which only these settings are set.
+func OfAuth(auth fsm.Settings) []Setting { return stored{Settings: auth}.all() }
+
+func (k stored) all() []Setting {
 	settings := make([]Setting, len(table))
 	for i, s := range table {
 		text := s.text(s.get(&k))

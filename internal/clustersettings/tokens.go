@@ -79,6 +79,12 @@ func (c Change) ChangesTokens() bool {
 	return c.Issuer != nil || c.Audiences != nil || c.MaxLifetime != nil
 }
 
+// IsOfTokens reports whether the setting is one of fsm.TokenSettings.
+func IsOfTokens(name string) bool {
+	reset, _, _ := Parse(map[string]*string{name: nil}) // a reset has no value that could be wrong
+	return reset.ChangesTokens()
+}
+
 // WithoutTokenResets leaves out the resets of fsm.TokenSettings. They need a further privilege,
 // without which resetting "*" must still work.
 func (c Change) WithoutTokenResets() Change {

@@ -24,6 +24,7 @@ const (
 	SettingTooLow     Code = "setting_too_low"
 	TokenNamePattern  Code = "token_name_pattern"
 	TokensDisabled    Code = "tokens_disabled"
+	Unconfirmed       Code = "unconfirmed"
 	UndeletableUser   Code = "undeletable_user"
 	UnknownField      Code = "unknown_field"
 	UnknownIssuer     Code = "unknown_issuer"

@@ -117,6 +117,7 @@ paths:
         - {name: id, in: query, description: "Names the restore, which makes it safe to repeat.", schema: {type: string}}
         - {name: dry_run, in: query, description: Only reports what would happen., schema: {type: boolean}}
         - {name: bring_back, in: query, description: "Restores everything as it was, including what was revoked since.", schema: {type: boolean}}
+        - {name: X-Jeton-Confirm, in: header, description: "With `true`, the restore may delete and overwrite. Otherwise such a restore gets a 409 with the code `unconfirmed`, and its `plan` in the error.", schema: {type: string}}
       requestBody:
         required: true
         description: The backup, optionally after a line of JSON with `passphrase`, or with `passphrase_base64` if it is not UTF-8.
@@ -345,6 +346,6 @@ components:
       required: [kind, what, total, names]
       properties:
         kind: {type: string}
-        what: {type: string, description: The outcome.}
+        what: {type: string, description: "`returned`, `overwritten`, `narrowed`, `dropped`, `stays_revoked`, `stays_as_is`, or `not_restored`, which means that the restore is incomplete."}
         total: {type: integer}
         names: {$ref: Strings, description: They may be fewer than `total`.}

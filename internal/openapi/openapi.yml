@@ -93,7 +93,7 @@ components:
       description: >-
         `code` is `duplicate_url`, `expiry_required`, `forbidden`, `leftover_tokens`, `not_backup`, `not_service_account`,
         `reserved_metadata`, `reserved_namespace`, `reserved_role`, `reserved_user`, `setting_too_low`, `token_name_pattern`, `tokens_disabled`,
-        `undeletable_user`, `unknown_field`, `unknown_issuer`, `unknown_kind`, `unknown_parameter`, `unknown_privilege`,
+        `unconfirmed`, `undeletable_user`, `unknown_field`, `unknown_issuer`, `unknown_kind`, `unknown_parameter`, `unknown_privilege`,
         `unknown_role_field`, `unknown_route`, `unknown_setting`, `unknown_user` or `other`. Later releases may add codes. `unknown_setting`
         has the detail `setting`. `forbidden` has `caller`, and may have `roles`, `undefined_roles`, `privileges` and
         `because`. The details are omitted if they exceed 2 KB, or if the reason was redacted.

@@ -185,7 +185,7 @@ func (d *Delegate) matches(patterns []string, name string) bool {
 
 func (d *Delegate) covers(wide, narrow []string) bool {
 	d.work.renew()
-	return !slices.ContainsFunc(narrow, func(p string) bool { return !d.work.anyContains(wide, p) })
+	return d.work.containsAll(wide, narrow)
 }
 
 // renew gives the next comparison the whole limit, so that the end of a long list is

@@ -141,6 +141,15 @@ func (w *Work) anyContains(patterns []string, narrow string) bool {
 	return slices.ContainsFunc(patterns, func(wide string) bool { return w.contains(wide, narrow) })
 }
 
+// containsAll reports whether each of the narrow patterns is contained in one of the wide ones.
+func (w *Work) containsAll(wide, narrow []string) bool {
+	return every(narrow, func(pattern string) bool { return w.anyContains(wide, pattern) })
+}
+
+func every[T any](list []T, holds func(T) bool) bool {
+	return !slices.ContainsFunc(list, func(element T) bool { return !holds(element) })
+}
+
 // mayOverlap reports whether some text may match both wildcards. It is false only if one
 // is a literal that the other does not match, or if their literal prefixes differ.
 func mayOverlap(a, b string) bool {

@@ -49,6 +49,11 @@ var questions = []question{
 	{"apply/apply.go confirm", "This deletes", "--yes", func(w commandtest.Operator) string {
 		return "apply --prune -f " + testkit.TempFile(w.T, "accounts: {shop/api: {}}")
 	}},
+	{"backup/backup_restore.go confirmRestore", "would delete or overwrite", "--yes", func(w commandtest.Operator) string {
+		backup := testkit.TempFile(w.T, w.Must("backup", "save", "-"))
+		w.Succeeds("token create shop/web/later")
+		return "backup restore " + backup
+	}},
 	{"filetools/reset_password.go confirmReset", "will be replaced", "--batch", func(w commandtest.Operator) string {
 		return "reset-password -u elastic --config " + filepath.Join(w.Node.Dir, "config") + " --url " + w.Node.URL()
 	}},

@@ -90,9 +90,9 @@ func TestThePassphraseTravelsInTheBody(t *testing.T) {
 		t.Errorf("asked %s", got)
 	}
 	a.Run(t, "backup", "restore", file, "--passphrase-file", pass, "--id", "r1", "--bring-back").Expect(t, exit.OK, ""+
-		"KIND           OUTCOME                 TOTAL  NAMES\n"+
-		"service token  deleted: created later  3      a/b/c a/b/d …\n"+
-		"user           new outcome             1      x\n", "Credentials that were revoked there after 2026-01-01T00:00:00Z are valid after the restore.")
+		"KIND           OUTCOME                     TOTAL  NAMES\n"+
+		"service token  deleted: not in the backup  3      a/b/c a/b/d …\n"+
+		"user           new outcome                 1      x\n", "Credentials that were revoked there after 2026-01-01T00:00:00Z are valid after the restore.")
 	if got := a.LastRequest(); !strings.HasPrefix(got, "POST /_jeton/backup/_restore?bring_back=true&id=r1 {\"passphrase\":\"correct horse\"}\n") {
 		t.Errorf("asked %s", got)
 	}

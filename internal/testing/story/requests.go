@@ -50,6 +50,9 @@ func SavedBackup(t *testing.T, n *nodetest.Node) string {
 	return Must(t, n, http.MethodGet, BackupPath, "").Body
 }
 
+// Confirmed lets a restore delete and overwrite.
+var Confirmed = nodetest.Header("X-Jeton-Confirm", "true")
+
 // WantStatus reports an answer with another status, and lets the test go on.
 func WantStatus(t *testing.T, want int, a nodetest.Answer, what string) {
 	t.Helper()

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/internal/errcode"
 	"jeton/internal/text/shell"
 )
 
@@ -23,15 +25,19 @@ func backupRestoreCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE|-",
 		Short: "Restore a backup from a file or stdin",
-		Long: `Replace the cluster's users, people, roles, role mappings, service accounts, tokens, issuers,
-trusts and services with those of a backup, on all nodes at once. What this cluster has
-revoked since the backup stays revoked. What was created since is deleted. The output lists
-both. The members and the cluster settings that are set stay as they are, and so does the CA
-unless you give the backup's passphrase. Existing trusts, services and role mappings keep
-their settings unless you give --bring-back. Try it with --dry-run first.
+		Long: `Restore the cluster's users, people, roles, role mappings, service accounts, tokens, issuers,
+trusts and services, on all nodes at once. What was created since the backup is deleted.
+If the restore would delete or overwrite anything, it shows its plan and asks first. A
+script, or a backup from stdin, then needs --yes.
 
-A restore into a new cluster, or with --bring-back, undoes later revocations and renewals.
-It names the renewable tokens that fell due since the backup, and says which need a rotation.
+A backup of this cluster gives back no access that was taken away since. What was deleted or
+revoked stays so, and users and accounts keep only the roles that they have in both states.
+Any other record takes the backup's version only if that admits no more. If neither version
+is certainly narrower, the record stays, and the command names it and exits with 1.
+
+A restore into a new cluster, or with --bring-back, returns everything, and so undoes later
+revocations and renewals. It takes the settings that are unset, and with the backup's
+passphrase also its CA. The user elastic always keeps its password.
 To bring back single records and no token, use 'jeton export --from-backup' instead.`,
 		Args: cobra.ExactArgs(1),
 	}
@@ -39,6 +45,7 @@ To bring back single records and no token, use 'jeton export --from-backup' inst
 	cmd.Flags().StringVar(&r.ID, "id", "", "`id` of the restore; use the same one to retry it safely (default a random one)")
 	cmd.Flags().BoolVar(&r.BringBack, "bring-back", false, "also restore what was revoked, rotated or disabled since the backup")
 	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "show what the restore would do, and change nothing")
+	cmd.Flags().BoolVarP(&r.Confirmed, "yes", "y", false, "do not ask before deleting or overwriting what the cluster has")
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		if args[0] == "-" && (r.passphraseFile == "-" || f.PasswordFile == "-" || f.TokenFile == "-") {
@@ -47,14 +54,15 @@ To bring back single records and no token, use 'jeton export --from-backup' inst
 		return nil
 	}
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		body, err := restoreBody(p, args[0], &r)
+		answer, err := restore(ctx, p, c, args[0], &r)
+		if cli.HasCode(err, errcode.Unconfirmed) && answer.DryRun {
+			if err = confirmRestore(p, c, args[0], answer); err == nil {
+				r.Confirmed = true
+				answer, err = restore(ctx, p, c, args[0], &r)
+			}
+		}
 		if err != nil {
 			return err
-		}
-		defer body.Close()
-		answer, err := c.API.RestoreBackup(cli.LongRunning(ctx), body, r.RestoreOptions)
-		if err != nil {
-			return c.Explained(err)
 		}
 		err = p.Print(output, answer, func(w io.Writer) error {
 			explainRestore(p.Stderr, answer)
@@ -63,11 +71,9 @@ To bring back single records and no token, use 'jeton export --from-backup' inst
 			}
 			return restoreTable(answer).Write(w)
 		})
-		if !answer.Foreign && len(answer.Records) > 0 {
-			p.Notef("To bring back single records, such as a service, use 'jeton export --from-backup FILE' and 'jeton apply'. Unlike --bring-back, that revives no revoked token.")
-		}
 		adviseAfterRestore(p.Stderr, answer)
 		nameLockedOut(p.Stderr, answer)
+		nameNotRestored(p, answer)
 		if err == nil && answer.CA == "rotation_failed" {
 			err = fmt.Errorf("the CA of the backup was not restored: repeat the command with --id=%s to try again", shell.Quote(answer.ID))
 		}
@@ -76,13 +82,66 @@ To bring back single records and no token, use 'jeton export --from-backup' inst
 	return cmd
 }
 
+func restore(ctx context.Context, p *cli.Program, c *cli.Client, path string, r *restoreFlags) (jetonclient.Restore, error) {
+	body, err := restoreBody(p, path, r)
+	if err != nil {
+		return jetonclient.Restore{}, err
+	}
+	defer body.Close()
+	answer, err := c.API.RestoreBackup(cli.LongRunning(ctx), body, r.RestoreOptions)
+	return answer, c.Explained(err)
+}
+
+// confirmRestore shows the plan, and asks if there is a terminal and the backup can be read a second time.
+func confirmRestore(p *cli.Program, c *cli.Client, path string, plan jetonclient.Restore) error {
+	explainRestore(p.Stderr, plan)
+	if err := restoreTable(plan).Write(p.Stderr); err != nil {
+		return err
+	}
+	nameLockedOut(p.Stderr, plan)
+	mistake := "the restore would delete or overwrite what the cluster at " + cli.Visible(c.Base().String()) + " has"
+	if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() {
+		return cli.Conflict.Errorf("nothing was changed, because %s; check the plan above, and confirm with --yes", mistake)
+	}
+	return p.ConfirmMistake(mistake, "choose a different cluster or backup", false)
+}
+
+// nameNotRestored says what is left to do for the records that have not taken the backup's version.
+func nameNotRestored(p *cli.Program, r jetonclient.Restore) {
+	say, kept := p.Partialf, false
+	if r.DryRun {
+		say = p.Notef
+	}
+	for _, l := range r.Records {
+		names := tokenNames(jetonclient.TokenNames{Total: l.Total, Names: l.Names}, len(l.Names))
+		switch {
+		case l.Kind == "setting" && l.What == "not_restored":
+			say("These settings are not taken from the backup, and the node's log says why: %s", names)
+		case l.Kind == "setting" && l.What == "stays_as_is":
+			p.Notef("The backup has auth.consistency=available, which weakens revocations. To use it here, run 'jeton settings set auth.consistency=available'.")
+		case l.What == "not_restored":
+			say("Not restored, because the backup's version may admit what the present one refuses: %s %s", kindText(l), names)
+			kept = true
+		case l.What == "stays_revoked", l.What == "stays_as_is":
+			kept = true
+		}
+	}
+	if kept && !r.Foreign && !r.BringBack {
+		p.Notef("To bring back single records, such as a role or a service, use 'jeton export --from-backup FILE' and 'jeton apply'. Unlike --bring-back, that revives no revoked token.")
+	}
+}
+
+func kindText(l jetonclient.RestoredRecords) string { return strings.ReplaceAll(l.Kind, "_", " ") }
+
 // outcomeText has the texts for jetonclient.RestoredRecords.What.
 var outcomeText = map[string]string{
 	"stays_revoked": "stays revoked",
 	"stays_as_is":   "keeps its later change",
 	"returned":      "restored",
 	"overwritten":   "reset to the backup",
-	"dropped":       "deleted: created later",
+	"dropped":       "deleted: not in the backup",
+	"narrowed":      "loses later access",
+	"not_restored":  "NOT restored",
 }
 
 const maxShown = 20 // names in a row of the table; -o json has them all
@@ -98,7 +157,7 @@ func restoreTable(r jetonclient.Restore) cli.Table {
 		if l.Total > min(len(l.Names), maxShown) {
 			names += " …"
 		}
-		t.Rows = append(t.Rows, []string{strings.ReplaceAll(l.Kind, "_", " "), what, fmt.Sprint(l.Total), names})
+		t.Rows = append(t.Rows, []string{kindText(l), what, fmt.Sprint(l.Total), names})
 	}
 	return t
 }

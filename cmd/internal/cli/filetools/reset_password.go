@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
+	"jeton/security"
 	"jeton/security/token"
 )
 
@@ -40,7 +41,8 @@ func ResetPasswordCommand(p *cli.Program) *cobra.Command {
 		Short: "Reset the password of a user",
 		Long: `Set a new password for a user of the cluster, such as elastic. By default the command
 generates and prints it. With --interactive it asks for the password. Without a
-terminal, stdin contains the password: one line, or the same line twice.
+terminal, stdin contains the password: one line, or the same line twice. If the user is
+elastic and is disabled, the command also enables it.
 
 The command first asks for confirmation and reads the answer, y or N, from the first
 line of stdin. Without a y, it changes nothing and exits with 1. Scripts use --batch,
@@ -119,11 +121,30 @@ func resetAsHelper(ctx context.Context, p *cli.Program, c *cli.Client, o resetOp
 		fmt.Fprintf(p.Stderr, "The node is %s, and the temporary user is in [%s]\n", c.Base(), cli.Visible(helper.dir))
 	}
 	err = helper.setPassword(ctx, c, o, password)
+	var enabled error
+	if err == nil {
+		enabled = enableReserved(ctx, c, o.user)
+	}
 	removed := helper.remove(p)
-	if err == nil { // print the password even if the helper is still there
+	if err == nil { // print the password even if the user is still disabled, or the helper is still there
 		err = printReset(p, o, password)
 	}
-	return errors.Join(err, removed)
+	return errors.Join(err, enabled, removed)
+}
+
+// enableReserved enables elastic, who may be the last administrator. Any other user was disabled to keep somebody out.
+func enableReserved(ctx context.Context, c *cli.Client, name string) error {
+	if name != security.ReservedUser {
+		return nil
+	}
+	user, err := c.API.User(ctx, name)
+	if err == nil && !user.Enabled {
+		err = c.API.EnableUser(ctx, name)
+	}
+	if err != nil {
+		return fmt.Errorf("the password was reset, but [%s] may be disabled; run this command again: %w", name, c.Explained(err))
+	}
+	return nil
 }
 
 // confirmReset returns nil only if the answer is yes.

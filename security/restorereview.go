@@ -1,0 +1,67 @@
+package security
+
+import (
+	"context"
+	"reflect"
+	"slices"
+
+	"jeton/fsm"
+	"jeton/internal/resource"
+	"jeton/security/account"
+	"jeton/security/internal/reduction"
+	"jeton/security/internal/stored"
+	"jeton/security/service"
+)
+
+// ReviewDifferences decides about the records that differ between the state and a staged backup, as
+// fsm.RestoreReview describes. Beyond fsm.MaxDecisions, records stay undecided, so the restore names them.
+func ReviewDifferences(ctx context.Context, state *fsm.State, stage string) (take, keep []string) {
+	for d := range state.StagedDifferences(stage) {
+		switch {
+		case len(take) == fsm.MaxDecisions:
+		case admitsNoMore(ctx, d.Backup, d.Present):
+			take = append(take, d.ID)
+		case admitsNoMore(ctx, d.Present, d.Backup):
+			keep = append(keep, d.ID)
+		}
+	}
+	keep = keep[:min(len(keep), fsm.MaxDecisions-len(take))]
+	slices.Sort(take)
+	slices.Sort(keep)
+	return take, keep
+}
+
+// admitsNoMore reports whether one version of a record certainly admits nothing that the other refuses.
+func admitsNoMore(ctx context.Context, narrow, wide fsm.Restorable) bool {
+	switch {
+	case narrow.Role != nil:
+		a, errNarrow := account.ParseDescriptor(nil, narrow.Role.Descriptor)
+		b, errWide := account.ParseDescriptor(nil, wide.Role.Descriptor)
+		return errNarrow == nil && errWide == nil && account.NewWork(ctx).Covers(b, a)
+	case narrow.ApplicationPrivilege != nil:
+		return account.NewWork(ctx).CoversActions(wide.ApplicationPrivilege.Actions, narrow.ApplicationPrivilege.Actions)
+	case narrow.Issuer != nil:
+		return hasOnlyFewerKeys(narrow.Issuer, wide.Issuer)
+	case narrow.Trust != nil:
+		c := change{kind: resource.Trusts, settings: new(stored.TrustSettings(narrow.Trust))}
+		return c.reduces(new(stored.TrustSettings(wide.Trust)))
+	case narrow.Record.Kind == resource.Services.Name:
+		a := stored.Decoded(resource.Services, new(service.Service), narrow.Record.Fields)
+		b := stored.Decoded(resource.Services, new(service.Service), wide.Record.Fields)
+		a.Description, a.Challenge = b.Description, b.Challenge // they give no access
+		return reduction.NarrowsService(*b, *a)
+	case narrow.Record.Kind == resource.RoleMappings.Name:
+		a, b := parseMapping(narrow.Record), parseMapping(wide.Record)
+		return a.rule == nil || (b.rule != nil && reduction.Within(a.roles, b.roles) && b.rule.Covers(a.rule))
+	}
+	return false
+}
+
+// hasOnlyFewerKeys compares pasted keys. Nobody can tell which keys a different source has.
+func hasOnlyFewerKeys(narrow, wide *fsm.Issuer) bool {
+	return narrow.Pasted && wide.Pasted && reflect.DeepEqual(stored.IssuerSource(narrow), stored.IssuerSource(wide)) &&
+		!slices.ContainsFunc(narrow.Keys, func(k fsm.IssuerKey) bool {
+			known, there := wide.Key(k.Thumbprint)
+			return !there || !slices.Equal(known.JWK, k.JWK)
+		})
+}
