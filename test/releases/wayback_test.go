@@ -31,6 +31,7 @@ func TestAnUpgradedClusterReturnsToTheLatestReleaseWithAFreshBackup(t *testing.T
 	first.command(next, "service", "update", "shop/search", "--tls-host", "old.example")
 	first.write("pass.txt", "a long passphrase")
 	first.command(next, "backup", "save", "back.backup", "--passphrase-file", "pass.txt")
+	first.command(next, "backup", "decrypt", "back.backup", "plain.backup", "--passphrase-file", "pass.txt")
 	t.Run("jq", func(t *testing.T) {
 		wantNewerRecords(t, first.dir, latestLevel)
 		wantNewerRecords(t, first.dir, 16, "shop/search") // tls_hosts needs level 17, so the search can find a record
@@ -43,7 +44,7 @@ func TestAnUpgradedClusterReturnsToTheLatestReleaseWithAFreshBackup(t *testing.T
 		must(t, os.Rename(n.path("data"), n.path("data.newer")))
 	}
 	formCluster(old, nodes)
-	restore := []string{"backup", "restore", "back.backup", "--passphrase-file", "pass.txt"}
+	restore := []string{"backup", "restore", "plain.backup", "--passphrase-file", "pass.txt"}
 	if _, notes, err := first.tryCommand(old, restore...); err != nil || !strings.Contains(notes, fromAnotherCluster) {
 		t.Fatalf("the restore: %v, want success and %q in:\n%s", err, fromAnotherCluster, notes)
 	}
@@ -143,9 +144,9 @@ func (s *shop) wantChangedAccess(n *node) {
 }
 
 // searchInPage matches the page's command that finds newer records, before and after its feature level.
-var searchInPage = regexp.MustCompile(`(?m)^\$ (.* back\.backup \| jq .*level > )` + strconv.Itoa(latestLevel) + `\b(.*)$`)
+var searchInPage = regexp.MustCompile(`(?m)^\$ (.* plain\.backup \| jq .*level > )` + strconv.Itoa(latestLevel) + `\b(.*)$`)
 
-// wantNewerRecords runs the page's command on the back.backup in a directory.
+// wantNewerRecords runs the page's command on the plain.backup in a directory.
 func wantNewerRecords(t *testing.T, dir string, level int, want ...string) {
 	t.Helper()
 	if _, err := exec.LookPath("jq"); err != nil {

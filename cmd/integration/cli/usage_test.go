@@ -133,7 +133,7 @@ func TestAManualPageHasTheHelpText(t *testing.T) {
 	page := testkit.ReadFile(t, filepath.Join(dir, "jeton-node-join-token.1"))
 	for _, want := range []string{
 		`jeton-node-join-token - Create a token`,
-		".EX\njeton node join-token > token\n", // an example keeps its lines
+		".EX\n(umask 077; jeton node join-token > token)\n", // an example keeps its lines
 		`\fB--password-file\fP`,
 	} {
 		if !strings.Contains(page, want) {

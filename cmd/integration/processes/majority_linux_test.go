@@ -147,12 +147,7 @@ func TestALostMajorityOfTwoMachinesIsReplaced(t *testing.T) {
 	o.form()
 	o.revoke()
 	node0, lost := o.servers[0], o.servers[1:]
-	for _, s := range lost {
-		s.Kill()
-	}
-	for _, s := range lost {
-		o.must(s, "rm -r /var/lib/jeton/*") // a new machine will get the same /etc/jeton
-	}
+	o.lose(lost) // a new machine will get the same /etc/jeton
 	testkit.Eventually(t, "the break-glass user to get a 503", func() bool {
 		return strings.Contains(o.shell(node0, "jeton status").Stderr, "HTTP 503")
 	})
@@ -283,16 +278,22 @@ xpack.security.authc.password_hashing.algorithm: bcrypt4
 // form starts the cluster, and creates two tokens.
 func (o *outage) form() {
 	o.t.Helper()
+	o.formEmpty()
+	node0 := o.servers[0]
+	o.must(node0, "jeton account create shop/web")
+	o.valid = strings.TrimSpace(o.must(node0, "jeton token create shop/web/valid"))
+	o.revoked = strings.TrimSpace(o.must(node0, "jeton token create shop/web/revoked"))
+}
+
+func (o *outage) formEmpty() {
+	o.t.Helper()
 	for _, s := range o.servers {
 		s.start("-E", "cluster.initial_master_nodes=node0,node1,node2")
 	}
 	for _, s := range o.servers {
 		s.Ready()
 	}
-	node0 := o.servers[0]
-	o.must(node0, "jeton health --wait-for-status green --wait-for-nodes 3; jeton account create shop/web")
-	o.valid = strings.TrimSpace(o.must(node0, "jeton token create shop/web/valid"))
-	o.revoked = strings.TrimSpace(o.must(node0, "jeton token create shop/web/revoked"))
+	o.must(o.servers[0], "jeton health --wait-for-status green --wait-for-nodes 3")
 }
 
 // addFileUser creates the operators' file user before the outage.
@@ -465,7 +466,7 @@ func (o *outage) cleanUp(recovered server) {
 	o.awaitStatus(recovered, "is green", "node0 voter", "node1 voter", "node2 voter")
 	testkit.WantIn(o.t, o.must(recovered, "jeton fleet list"), "previous-cluster")
 	o.run(recovered, forgetCluster)
-	o.must(recovered, "jeton backup save new.backup")
+	o.saveBackup(recovered)
 	o.runEverywhere(deleteCopies)
 	for _, s := range o.servers {
 		if left := o.must(s, "find . -name '*before-recovery*' -o -name '*.tar' -o -name raft.saved"); left != "" {
