@@ -14,9 +14,9 @@ import (
 func backupDecryptCommand(p *cli.Program) *cobra.Command {
 	var flag passphraseFlag
 	cmd := &cobra.Command{
-		Use:   "decrypt FILE|- OUTPUT|-",
+		Use:   "decrypt FILE|- PATH|-",
 		Short: "Write the plain text of an encrypted backup, without a node",
-		Long: `Write the plain text of an encrypted backup to a file with mode 0600, or to stdout. Use it
+		Long: `Write the plain text of an encrypted backup to PATH, with mode 0600, or to stdout. Use it
 to return to release 0.9.0, or to restore without the passphrase, which keeps the present CA.
 
 The plain text contains hashes of passwords and tokens, so delete it after use. The CA's key
@@ -24,7 +24,7 @@ stays encrypted in it, with the same passphrase.`,
 		Args: cobra.ExactArgs(2),
 	}
 	cmd.Flags().StringVar(&flag.passphraseFile, "passphrase-file", "", PassphraseUsage)
-	force := cmd.Flags().Bool("force", false, "replace the output file if it exists")
+	force := cmd.Flags().Bool("force", false, "replace PATH if it exists")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		from, to := args[0], args[1]
 		if err := cli.CheckParentDir(to); err != nil {
