@@ -39,7 +39,9 @@ func admitsNoMore(ctx context.Context, narrow, wide fsm.Restorable) bool {
 		b, errWide := account.ParseDescriptor(nil, wide.Role.Descriptor)
 		return errNarrow == nil && errWide == nil && account.NewWork(ctx).Covers(b, a)
 	case narrow.ApplicationPrivilege != nil:
-		return account.NewWork(ctx).CoversActions(wide.ApplicationPrivilege.Actions, narrow.ApplicationPrivilege.Actions)
+		// Fewer actions admit more too, because a role that has all actions of a privilege holds that privilege.
+		work, a, b := account.NewWork(ctx), narrow.ApplicationPrivilege.Actions, wide.ApplicationPrivilege.Actions
+		return work.CoversActions(a, b) && work.CoversActions(b, a)
 	case narrow.Issuer != nil:
 		return hasOnlyFewerKeys(narrow.Issuer, wide.Issuer)
 	case narrow.Trust != nil:
