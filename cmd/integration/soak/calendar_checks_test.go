@@ -223,7 +223,7 @@ func (c *calendar) checkBounded() {
 	c.streams = nil
 	for _, args := range slices.Concat(
 		each("account delete --force", slices.Concat(accounts, services)), each("service delete", certified), each("issuer delete --force", []string{"platform"}),
-		each("user delete", slices.Concat(users, people, teams)), each("role delete", slices.Concat(roles, []string{"shop-admin", "billing-admin"})),
+		each("user delete", slices.Concat(users, people, teams, []string{deputy})), each("role delete", slices.Concat(roles, []string{"shop-admin", "billing-admin"})),
 		each("role-mapping delete", []string{"a", "b"}),
 	) {
 		c.command("", args...) // what does not exist cannot be deleted

@@ -10,6 +10,7 @@ import (
 	"jeton/client"
 	"jeton/internal/testing/servicetest"
 	"jeton/internal/testing/spec"
+	"jeton/node/nodetest"
 )
 
 // smallBudget gives the smallest limit of logins.
@@ -73,6 +74,36 @@ func (c *calendar) moveToNewCluster() {
 	c.node.Load().stop()
 	c.start(servicetest.New(c.t))
 	c.streams = nil
-	c.operate("settings", "set", "namespace.budget="+smallBudget)
-	c.restore(c.lastBackup(), false, true)
+	c.restore("", c.lastBackup(), spec.RestoreOptions{})
+	if settings := c.operate("settings", "list").out; !strings.Contains(settings, smallBudget) {
+		c.fail("available: the new cluster must take the budget of the backup:\n%s", settings)
+	}
+}
+
+// deputy is a second superuser.
+const deputy = "root"
+
+// restoreWithoutElastic restores a backup while the deputy is the only enabled superuser. The backup may lack the
+// deputy, or have them without that role.
+func (c *calendar) restoreWithoutElastic() {
+	if _, exists := c.state().Users[deputy]; !exists {
+		id := c.newID()
+		c.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.CreateUser(deputy, spec.User{ID: id}) }},
+			"user", "create", deputy, "--new-password-file", c.file("password", nodetest.Password))
+	}
+	for _, role := range []string{pick(c.run, roles[0], spec.Superuser), spec.Superuser} {
+		c.jeton(change{about: nobody, effect: func(s *spec.State) bool {
+			return s.EditUser(deputy, func(u *spec.User) { u.Roles = []string{role} })
+		}}, "user", "create", deputy, "--replace", "--role", role)
+		if c.oneIn(3) {
+			saveBackup(c.run)
+		}
+	}
+	setElastic := func(verb string) {
+		c.jeton(change{by: deputy, about: nobody, effect: func(s *spec.State) bool { s.ElasticDisabled = verb == "disable"; return true }}, "user", verb, "elastic")
+	}
+	setElastic("disable")
+	if c.restoreAs(deputy); c.state().ElasticDisabled {
+		setElastic("enable")
+	}
 }

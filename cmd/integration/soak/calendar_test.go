@@ -51,6 +51,7 @@ type calendar struct {
 	streams      []*stream
 	certificates []certificate
 	fileSecrets  map[string]spec.ID // by their names
+	drawn        *drawnCluster      // only in TestARestoreAdmitsNoMore
 }
 
 type calendarNode struct {
@@ -69,6 +70,7 @@ var calendarSteps = slices.Concat(userSteps, []step{
 	{name: "exceed the budget", weight: 4, do: inCalendar((*calendar).exceedBudget)},
 	{name: "restart the node", weight: 1, do: inCalendar((*calendar).restart)},
 	{name: "move to a new cluster", weight: 1, do: inCalendar((*calendar).moveToNewCluster)},
+	{name: "restore without elastic", weight: 1, do: inCalendar((*calendar).restoreWithoutElastic)},
 	{name: "request certificates", weight: 5, do: inCalendar((*calendar).requestCertificates), often: []string{"rotate the roots", "change tls", "delete a service", "wait"}},
 	{name: "open a stream", weight: 6, do: inCalendar((*calendar).openStream)},
 	{name: "open many streams", weight: 6, do: inCalendar((*calendar).openManyStreams), rare: true},
@@ -76,7 +78,8 @@ var calendarSteps = slices.Concat(userSteps, []step{
 
 func inCalendar(do func(*calendar)) func(*run) { return func(r *run) { do(r.calendar) } }
 
-func playCalendar(t *testing.T, plan []move) *run {
+// newCalendar starts the node of an empty cluster, which the caller must stop.
+func newCalendar(t *testing.T) *calendar {
 	c := &calendar{config: t.TempDir(), guardTokens: map[string]*credential{}, fileSecrets: map[string]spec.ID{}}
 	c.clock.Store(time.Now().UnixMilli())
 	c.run = newRun(t, c, scale{
@@ -87,6 +90,11 @@ func playCalendar(t *testing.T, plan []move) *run {
 	c.calendar, c.platform = c, testissuer.Offline("https://platform.example", "ES256")
 	c.url = testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { c.node.Load().ServeHTTP(w, r) })).URL
 	c.start(servicetest.New(t))
+	return c
+}
+
+func playCalendar(t *testing.T, plan []move) *run {
+	c := newCalendar(t)
 	defer func() { c.node.Load().stop() }()
 	c.furnish()
 	c.operate("settings", "set", "namespace.budget="+smallBudget)

@@ -180,6 +180,8 @@ func (e *estate) recoverFromSurvivor() {
 	}
 	e.loseAll()
 	e.operate("node", "recover", "--confirm", "--config", filepath.Join(survivor.Dir, "config"), "-E", "path.data="+filepath.Join(survivor.Dir, "data"))
+	state = state.Clone()
+	state.Recover(e.newID())
 	e.rewind("only "+survivor.name+" has survived", state)
 	e.goBack(since)
 	e.replaceCluster()
@@ -209,9 +211,10 @@ func (e *estate) rebuildFrom(b backup, mistaken bool, meanwhile func()) {
 			}
 		}
 		if mistaken {
-			e.operate("backup", "restore", e.emptyBackup)
+			e.restoreOnly("", e.emptyBackup, spec.RestoreOptions{})
+			e.restore("", b, spec.RestoreOptions{Confirmed: true}) // is refused
 		}
-		e.restore(b, mistaken, true)
+		e.restore("", b, spec.RestoreOptions{BringBack: mistaken})
 		meanwhile()
 		e.caFile = theirs
 		e.distributeCA(e.cluster.CACert())

@@ -45,7 +45,7 @@ type estate struct {
 	client   atomic.Pointer[http.Client]
 	upstream string
 	// emptyBackup is from before the cluster had any record.
-	emptyBackup string
+	emptyBackup backup
 	// autoTLS is set if the guards run with --tls auto.
 	autoTLS  bool
 	trusting *http.Client // verifies no certificate
@@ -136,8 +136,8 @@ func playEstate(t *testing.T, plan []move, autoTLS bool) *run {
 		}
 		e.calls.Wait()
 	}()
-	e.emptyBackup = filepath.Join(e.dir, "empty.backup")
-	e.operate("backup", "save", e.emptyBackup)
+	e.emptyBackup = backup{filepath.Join(e.dir, "empty.backup"), e.state(), e.now()}
+	e.operate("backup", "save", e.emptyBackup.file)
 	e.furnish()
 	e.encryptServices()
 	e.startGuards()

@@ -185,7 +185,7 @@ func is[T spec.Credential](c spec.Credential) bool {
 type change struct {
 	effect func(*spec.State) bool
 	about  spec.Subject
-	// by is the team that makes it, by its namespace. The default is the administrator.
+	// by is the user who makes it: a team, by its namespace, or the deputy. The default is the administrator.
 	by string
 	// revokes is set if the user will repeat it to see whether it holds.
 	revokes bool
@@ -206,7 +206,7 @@ type reply struct {
 
 // perform makes a change in the model and in the product, and compares their outcomes.
 func (r *run) perform(text string, c change, attempt func() reply) reply {
-	r.tell("%s%s", map[bool]string{true: "the team of " + c.by + ": "}[c.by != ""], text)
+	r.tell("%s%s", map[bool]string{true: "as " + c.by + ": "}[c.by != ""], text)
 	first := sync.OnceValue(attempt)
 	if c.by != "" && r.overBudget != "" && (c.by != r.overBudget || !c.reduces) && strings.Contains(first().text, "namespace.budget") {
 		r.count(spec.Either)

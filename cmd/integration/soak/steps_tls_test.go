@@ -92,7 +92,8 @@ func rotateSomeRoots(r *run) {
 // newCluster returns the state of a cluster that shares no roots with an earlier cluster.
 func (r *run) newCluster() *spec.State {
 	s := spec.New()
-	s.RotateRoots(r.newID())
+	s.Cluster = r.newID()
+	s.RotateRoots(s.Cluster)
 	return s
 }
 

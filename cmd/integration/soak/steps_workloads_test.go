@@ -18,7 +18,7 @@ func putIssuer(r *run) { r.putIssuer(pick(r, publicURL, publicURL, publicURL, ot
 
 // putIssuer pastes the platform's keys in the calendar. In the estate, the leader fetches them.
 func (r *run) putIssuer(audience string) {
-	issuer := spec.Issuer{ID: r.newID(), Audience: audience, Keys: r.keys}
+	issuer := spec.Issuer{ID: r.newID(), Audience: audience, Keys: r.keys, Fetches: r.estate != nil}
 	args := []string{"issuer", "create", "platform", "--replace", "--issuer-url", r.platform.URL, "--audience", audience}
 	if r.estate == nil {
 		args = append(args, "--jwks-file", r.file("keys.json", string(r.platform.JWKS())))

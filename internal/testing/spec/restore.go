@@ -3,58 +3,138 @@ package spec
 import (
 	"cmp"
 	"maps"
+	"reflect"
+	"slices"
+	"time"
 )
 
-// Restore restores a backup into the cluster that made it. What was created since is deleted, and what was
-// revoked since stays revoked.
-func (s *State) Restore(backup *State) {
-	present := s.Clone()
-	s.BringBack(backup)
-	s.MaxLifetime = present.MaxLifetime
-	for name, a := range s.Accounts {
-		a.Disabled = a.Disabled || present.Accounts[name].Disabled
-		s.Accounts[name] = a
+// Superuser is the built-in role that may do everything.
+const Superuser = "superuser"
+
+// RestoreOptions are the flags of `jeton backup restore`.
+type RestoreOptions struct{ BringBack, Confirmed bool }
+
+// Recover is `jeton node recover`, which makes a new cluster of the survivor's state.
+func (s *State) Recover(cluster ID) { s.Cluster, s.Ancestors = cluster, s.lineage() }
+
+func (s *State) lineage() []ID { return slices.Concat(s.Ancestors, []ID{s.Cluster}) }
+
+// Restore restores a backup, and returns the records that the command must name as not restored. A trust that takes
+// the backup's version gets the new id.
+func (s *State) Restore(backup *State, o RestoreOptions, id ID, now time.Time) (notRestored []string, accepted bool) {
+	related := slices.ContainsFunc(backup.lineage(), func(cluster ID) bool { return slices.Contains(s.lineage(), cluster) })
+	after := s.Clone()
+	switch {
+	case o.BringBack || !related:
+		after.bringBack(backup)
+	case backup.Cluster == s.Cluster:
+		notRestored = after.narrowTo(backup, id)
+	default:
+		return nil, false
 	}
-	s.Users = inBoth(present.Users, backup.Users)
-	for name, u := range s.Users {
-		if old := backup.Users[name]; old.ID == u.ID {
-			u.Roles, u.Disabled = old.Roles, u.Disabled || old.Disabled
-			s.Users[name] = u
-		}
+	for _, state := range []*State{s, backup} {
+		maps.Copy(after.UsedJWTs, state.UsedJWTs)
+		maps.Copy(after.Imported, state.Imported)
 	}
-	s.Tokens, s.Grants, s.Trusts = inBoth(present.Tokens, backup.Tokens), inBoth(present.Grants, backup.Grants), inBoth(present.Trusts, backup.Trusts)
-	maps.DeleteFunc(s.Tokens, func(name Name, _ Token) bool {
-		return !has(present.Accounts, name.Account) && has(backup.Accounts, name.Account)
-	})
-	if s.Issuer = present.Issuer; backup.Issuer.ID == 0 {
-		s.Issuer = Issuer{}
+	after.keepOffboarded(s, backup)
+	after.keepStrings(s)
+	after.Ancestors, after.Restored = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.Ancestors, backup.lineage())))), now
+	if !after.hasSuperuser() || (!o.Confirmed && s.losesTo(after)) {
+		return nil, false
 	}
-	if s.Services = present.Services; len(backup.Services) > 0 {
-		s.Services = inBoth(present.Services, backup.Services)
-	}
-	if s.Mappings = present.Mappings; len(backup.Mappings) > 0 {
-		s.Mappings = inBoth(present.Mappings, backup.Mappings)
-	}
-	s.People = inBoth(present.People, backup.People)
-	s.keepOffboarded(present, backup)
-	s.keepStrings(present)
+	*s = *after
+	return notRestored, true
 }
 
-// BringBack restores everything as it was, except for the people who are known or disabled. So does the first
-// restore into a new cluster.
-func (s *State) BringBack(backup *State) {
+func (s *State) hasSuperuser() bool {
+	for _, u := range s.Users {
+		if !u.Disabled && slices.Contains(u.Roles, Superuser) {
+			return true
+		}
+	}
+	return !s.ElasticDisabled
+}
+
+// losesTo reports whether a restore deletes or overwrites a record. It leaves out OAuth tokens and people, because
+// the model does not know when Jeton forgets them.
+func (s *State) losesTo(after *State) bool {
+	return loses(s.Roles, after.Roles) || loses(s.Accounts, after.Accounts) || loses(s.Services, after.Services) ||
+		loses(s.Tokens, after.Tokens) || loses(s.Trusts, after.Trusts) || loses(s.Users, after.Users) ||
+		loses(s.Mappings, after.Mappings) || (s.Issuer.ID != 0 && s.Issuer.ID != after.Issuer.ID)
+}
+
+func loses[K comparable, V any](before, after map[K]V) bool {
+	for name, record := range before {
+		if !has(after, name) || !reflect.DeepEqual(record, after[name]) {
+			return true
+		}
+	}
+	return false
+}
+
+// narrowTo restores a backup of this cluster, which only takes access away. Later records are deleted, and deleted
+// records stay deleted.
+func (s *State) narrowTo(backup *State, id ID) (notRestored []string) {
+	s.Roles, s.Accounts, s.Services = inBoth(s.Roles, backup.Roles), inBoth(s.Accounts, backup.Accounts), inBoth(s.Services, backup.Services)
+	s.Tokens, s.Grants, s.Trusts = inBoth(s.Tokens, backup.Tokens), inBoth(s.Grants, backup.Grants), inBoth(s.Trusts, backup.Trusts)
+	s.Users, s.People, s.Mappings = inBoth(s.Users, backup.Users), inBoth(s.People, backup.People), inBoth(s.Mappings, backup.Mappings)
+
+	for name, a := range s.Accounts {
+		old := backup.Accounts[name]
+		a.Roles, a.Disabled = common(a.Roles, old.Roles), a.Disabled || old.Disabled
+		s.Accounts[name] = a
+	}
+	for name, u := range s.Users {
+		old := backup.Users[name]
+		u.Roles, u.Disabled = common(u.Roles, old.Roles), u.Disabled || old.Disabled
+		s.Users[name] = u
+	}
+
+	// No other record is merged. It takes the backup's version or keeps its own.
+	takes := func(name string, backupAdmitsNoMore, presentAdmitsNoMore bool) bool {
+		if !backupAdmitsNoMore && !presentAdmitsNoMore {
+			notRestored = append(notRestored, name)
+		}
+		return backupAdmitsNoMore
+	}
+	for name, present := range s.Services {
+		if old := backup.Services[name]; takes(name, old.admitsNoMore(present), present.admitsNoMore(old)) {
+			old.Created = present.Created // no restore brings back the root of a deleted service
+			s.Services[name] = old
+		}
+	}
+	for name, present := range s.Mappings {
+		if old := backup.Mappings[name]; takes(name, old.admitsNoMore(present), present.admitsNoMore(old)) {
+			s.Mappings[name] = old
+		}
+	}
+	for name, present := range s.Trusts {
+		if old := backup.Trusts[name]; takes(name.Account+"/"+name.Name, old.admitsNoMore(present), present.admitsNoMore(old)) {
+			old.ID = id // the backup's id would revive the access tokens that a change of the trust has revoked
+			s.PutTrust(name, old)
+		}
+	}
+	switch present, old := s.Issuer, backup.Issuer; {
+	case present.ID == 0 || old.ID == 0:
+		s.Issuer = Issuer{}
+	case takes("platform", old.admitsNoMore(present), present.admitsNoMore(old)) && !old.Fetches:
+		s.Issuer.Keys = old.Keys
+	}
+	return notRestored
+}
+
+// common returns the present roles that the backup has too.
+func common(present, backup []string) []string {
+	return keep(present, func(role string) bool { return slices.Contains(backup, role) })
+}
+
+// bringBack restores everything as it was, except for the people who are known or disabled.
+func (s *State) bringBack(backup *State) {
 	present := *s
 	*s = *backup.Clone()
 	s.Files, s.MaxLifetime = present.Files, cmp.Or(present.MaxLifetime, backup.MaxLifetime)
 	s.RootSecret, s.RootSalts = present.RootSecret, present.RootSalts
-	if len(backup.Services) == 0 {
-		s.Services = present.Services
-	}
-	if len(backup.Mappings) == 0 {
-		s.Mappings = present.Mappings
-	}
-	maps.Copy(s.UsedJWTs, present.UsedJWTs)
-	maps.Copy(s.Imported, present.Imported)
+	s.Cluster, s.ElasticDisabled = present.Cluster, present.ElasticDisabled && backup.ElasticDisabled
 	for name, old := range backup.People {
 		if p, exists := present.People[name]; exists && (p.Disabled || !p.Deleted) {
 			if s.People[name] = p; p.FirstSession != old.FirstSession {
@@ -62,8 +142,6 @@ func (s *State) BringBack(backup *State) {
 			}
 		}
 	}
-	s.keepOffboarded(&present, backup)
-	s.keepStrings(&present)
 }
 
 // keepOffboarded disables the people who are disabled in one of the states, and remembers the deleted ones.

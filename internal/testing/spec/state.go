@@ -7,6 +7,7 @@
 //   - credentials.go: whom each kind of credential identifies.
 //   - access.go: who passes the API, a gateway's requirement and a service's rules.
 //   - changes.go, tokens.go, enrollment.go and restore.go: what each operation does, or that it is refused.
+//   - narrower.go: when a restore can prove that one version of a record admits no more than another.
 //   - tls.go: who gets a certificate or a root, and which certificate a caller accepts.
 //   - history.go and warnings.go: what may be seen while nodes and guards fail.
 //
@@ -28,6 +29,9 @@ type Name struct{ Account, Name string }
 // State is everything that decides who passes. Its methods never change a slice or a nested map, so a Clone
 // is independent.
 type State struct {
+	Cluster   ID   // a recovery gives it a new one
+	Ancestors []ID // the clusters from which it has recovered or restored, and their ancestors
+
 	Roles    map[string]bool
 	Accounts map[string]Account
 	Services map[string]Service
@@ -44,9 +48,10 @@ type State struct {
 
 	Grants map[ID]Grant // OAuth tokens and sessions
 
-	Users    map[string]User
-	People   map[string]Person
-	Mappings map[string]Mapping
+	Users           map[string]User
+	ElasticDisabled bool
+	People          map[string]Person
+	Mappings        map[string]Mapping
 
 	Files map[ID]bool // the secrets in the nodes' files, which no backup has
 
@@ -101,6 +106,7 @@ type Issuer struct {
 	ID       ID
 	Audience string
 	Keys     []ID
+	Fetches  bool // its keys, which are then no part of its settings
 }
 
 // Trust lets the JWTs with some subjects act as an account.
