@@ -11,7 +11,5 @@ func (s *Service) LocalNodes(ctx context.Context) []Node { return s.nodes(ctx).N
 
 // LocalRemoveNode is RemoveNode for the program that runs this node, which has no identity.
 func (s *Service) LocalRemoveNode(ctx context.Context, n peer.Node) error {
-	err := s.peers.Remove(ctx, n.ID)
-	s.auditNode(ctx, "remove_node", []string{"delete", "node"}, n, err)
-	return err
+	return s.auditRemoval(ctx, "remove_node", n, func() error { return s.peers.Remove(ctx, n.ID) })
 }

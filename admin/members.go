@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
@@ -23,9 +24,9 @@ func (s *Service) RemoveNode(ctx context.Context, who security.Identity, name st
 		return err
 	}
 	s.logger.InfoContext(ctx, "removing "+m.Name+" from the cluster", "id", m.ID, "by", who.Username)
-	err = s.security.Removing(ctx, m.ID, func() error { return s.peers.Remove(ctx, m.ID) })
-	s.auditNode(ctx, "remove_node", []string{"delete", "node"}, m.Node, err)
-	return err
+	return s.auditRemoval(ctx, "remove_node", m.Node, func() error {
+		return s.security.Removing(ctx, m.ID, func() error { return s.peers.Remove(ctx, m.ID) })
+	})
 }
 
 // Leave removes this node from the cluster; it stops soon after.
@@ -34,9 +35,9 @@ func (s *Service) Leave(ctx context.Context, who security.Identity) error {
 		return err
 	}
 	self := s.peers.Self()
-	err := s.security.Removing(ctx, self.ID, func() error { return s.peers.Leave(ctx) })
-	s.auditNode(ctx, "leave_node", []string{"delete", "node"}, self.Node, err)
-	return err
+	return s.auditRemoval(ctx, "leave_node", self.Node, func() error {
+		return s.security.Removing(ctx, self.ID, func() error { return s.peers.Leave(ctx) })
+	})
 }
 
 // TransferLeadership hands leadership to the node of that name, or to the most
@@ -120,6 +121,26 @@ func (s *Service) auditNode(ctx context.Context, name string, path []string, n p
 		c.Fields = []audit.Field{{Name: "id", Value: n.ID}, {Name: "name", Value: cmp.Or(n.Name, n.ID)}}
 	}
 	s.security.AuditChange(ctx, c)
+}
+
+// auditRemoval runs remove, and records the removal as soon as the node's id is retired. That cannot be undone, and
+// remove may then still wait for the lease of an unreachable member.
+func (s *Service) auditRemoval(ctx context.Context, name string, n peer.Node, remove func() error) error {
+	var once sync.Once
+	record := func(err error) { once.Do(func() { s.auditNode(ctx, name, []string{"delete", "node"}, n, err) }) }
+	watching, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() {
+		for state := s.state.Current(); !state.Removed(n.ID); state = s.state.Current() {
+			if s.state.Wait(watching, state.Index()+1) != nil {
+				return
+			}
+		}
+		record(nil)
+	}()
+	err := remove()
+	record(err)
+	return err
 }
 
 // RecordVoting records whether a member is to vote. The leader calls it, for its term.

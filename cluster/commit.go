@@ -157,11 +157,15 @@ func (c *Cluster) handleSubmit(ctx context.Context, how, from string, body []byt
 			return nil, &peer.Refusal{Reason: err.Error()}
 		}
 	}
-	a, err := c.commitHere(ctx, how, entries)
-	if c.cfg.Proposed != nil && (err == nil || mayBeDone(err)) {
+	var ends []func(error)
+	if c.cfg.Proposing != nil {
 		for _, entry := range entries {
-			c.cfg.Proposed(ctx, entry, err)
+			ends = append(ends, c.cfg.Proposing(ctx, entry))
 		}
+	}
+	a, err := c.commitHere(ctx, how, entries)
+	for _, end := range ends {
+		end(err)
 	}
 	return a, err
 }

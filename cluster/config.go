@@ -76,7 +76,7 @@ type Registry interface {
 type Handler func(ctx context.Context, body []byte) ([]byte, error)
 
 // Config is what Open needs. All fields are required but Dial, Bootstrap, Secret,
-// Hosts, Cluster, Others, OtherCluster, Moved, Level, Proposed, WrongSecret, Guards, Repairs, Cured,
+// Hosts, Cluster, Others, OtherCluster, Moved, Level, Proposing, WrongSecret, Guards, Repairs, Cured,
 // Installing, Disk, Lateness, SpareDescriptors, Clock and Pause.
 type Config struct {
 	Self peer.Node
@@ -123,9 +123,9 @@ type Config struct {
 	// that is the cause. Open returns such an error too.
 	Removed func()
 	Fatal   func(error)
-	// Proposed is called on the leader for each entry that another member has had
-	// committed, or with ErrOutcomeUnknown may have. CallerOf returns that member.
-	Proposed func(ctx context.Context, entry []byte, err error)
+	// Proposing is called on the leader before it commits an entry of another member, which
+	// CallerOf returns. end gets the error of the commit and its barrier.
+	Proposing func(ctx context.Context, entry []byte) (end func(error))
 	// WrongSecret is called for each connection whose other side failed to prove the join
 	// secret.
 	WrongSecret func(address string)

@@ -274,9 +274,9 @@ func withCaller(ctx context.Context) context.Context {
 	return ctx
 }
 
-// proposed records an entry that another member forwarded to this one in the audit log.
-func (a *adapter) proposed(ctx context.Context, entry []byte, err error) {
-	a.security.AuditProposal(withCaller(ctx), entry, err)
+// proposing records an entry that another member forwarded to this one in the audit log.
+func (a *adapter) proposing(ctx context.Context, entry []byte) (end func(error)) {
+	return a.security.AuditProposal(withCaller(ctx), entry)
 }
 
 // registry is the adapter as the cluster sees it.

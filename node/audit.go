@@ -140,7 +140,7 @@ func (n *Node) startAudit(ctx context.Context, id string) (err error) {
 }
 
 // oldestOpenRequest returns the earliest time at which a request that is still in flight can have begun. A change
-// gets its event only at the end of its request.
+// whose outcome is unknown gets its event only at the end of its request.
 func (n *Node) oldestOpenRequest() time.Time {
 	return n.clock.Now().Add(-max(httpapi.MaxTimeout, n.opts.Settings.RequestTimeout))
 }

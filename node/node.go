@@ -387,7 +387,7 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 		Topics:      topics,
 		Logger:      n.log,
 		Timing:      timing,
-		Proposed:    n.adapter.proposed,
+		Proposing:   n.adapter.proposing,
 		WrongSecret: n.security.AuditWrongSecret,
 		Guards:      n.security.Lender(),
 		Pause:       pause,

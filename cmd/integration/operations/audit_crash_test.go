@@ -115,7 +115,7 @@ func TestAShutdownThatAbortsARevocationStillLogsIt(t *testing.T) {
 		revoking.Wait()
 
 		lines, err := os.ReadFile(filepath.Join(story.DataDir(leader), "logs", "jeton_changes_audit.json"))
-		if got := strings.Count(string(lines), `"delete_service_token","event.outcome":"unknown"`); got != len(names) {
+		if got := strings.Count(string(lines), `"delete_service_token","event.outcome":"success"`); got != len(names) {
 			t.Errorf("the log has %d of %d revocations: %v", got, len(names), err)
 		}
 	})

@@ -3,6 +3,8 @@ package processes_test
 import (
 	"encoding/json"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -33,13 +35,14 @@ func searchChanges(t *testing.T, url, query string) (complete bool, problems str
 	return found.Complete, problems
 }
 
-func TestAnAuditSearchIsIncompleteIfTheLeaderWasKilledDuringARevocation(t *testing.T) {
+func TestARevocationIsLoggedAlthoughTheLeaderIsKilledWhileItWaits(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	nodes := programtest.StartThree(t, auditOn...)
 	leader := programtest.LeaderOf(t, nodes, nodes[0].Ready())
 	followers := slices.DeleteFunc(slices.Clone(nodes), func(p *programtest.Process) bool { return p == leader })
 	frozen, url, leaderURL := followers[0], followers[1].Ready(), leader.Ready()
+	programtest.MustClient(t, url, "settings", "set", "auth.lease=20s")
 	bearer := programtest.MustClient(t, url, "token", "create", fleetServer+"/leaked")
 	signal := func(s syscall.Signal) {
 		if err := frozen.Cmd.Process.Signal(s); err != nil {
@@ -49,10 +52,18 @@ func TestAnAuditSearchIsIncompleteIfTheLeaderWasKilledDuringARevocation(t *testi
 
 	signal(syscall.SIGSTOP)
 	var revoking sync.WaitGroup
-	revoking.Go(func() { _, _, _ = programtest.Send(http.MethodDelete, leaderURL+tokensPath+"leaked", "") })
+	revoking.Go(func() {
+		if status, _, err := programtest.Send(http.MethodDelete, leaderURL+tokensPath+"leaked", ""); err == nil {
+			t.Errorf("the revocation ended with %d before its event was written", status)
+		}
+	})
 	testkit.Eventually(t, "the token to be refused", func() bool {
 		status, _, _ := programtest.Send(http.MethodGet, url+authenticate, bearer)
 		return status == http.StatusUnauthorized
+	})
+	testkit.Eventually(t, "the leader to write the event", func() bool {
+		lines, _ := os.ReadFile(filepath.Join(leader.Dir, "data", "logs", "jeton_changes_audit.json"))
+		return strings.Contains(string(lines), "delete_service_token")
 	})
 	leader.Kill()
 	revoking.Wait()
@@ -74,8 +85,8 @@ func TestAnAuditSearchIsIncompleteIfTheLeaderWasKilledDuringARevocation(t *testi
 	if complete || !strings.HasPrefix(problems, warning) {
 		t.Fatalf("after the restart: complete is %v, with the problems %q", complete, problems)
 	}
-	if got := programtest.Client(t, url, "audit", "--only", "changes"); !strings.Contains(got.Stderr, warning) {
-		t.Errorf("the command must warn too: %s", got.Text())
+	if got := programtest.Client(t, url, "audit", "--only", "changes"); !strings.Contains(got.Stderr, warning) || strings.Count(got.Stdout, "elastic revoked the token leaked of "+fleetServer+"\n") != 1 {
+		t.Errorf("the command must show the revocation once, and warn too: %s", got.Text())
 	}
 	testkit.Eventually(t, "a complete search after the crash", func() bool {
 		complete, _ := searchChanges(t, url, "since="+time.Now().UTC().Format(time.RFC3339Nano))

@@ -37,6 +37,8 @@ type World struct {
 	mu      sync.Mutex
 	entries [][]byte
 	secrets []token.Secret
+
+	logging sync.Mutex // apart from mu, because a node records audit events while it applies entries
 	logged  bytes.Buffer
 }
 
@@ -101,15 +103,15 @@ func (w *World) Secret(text string) token.Secret {
 
 // Write takes what the nodes log.
 func (w *World) Write(p []byte) (int, error) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+	w.logging.Lock()
+	defer w.logging.Unlock()
 	return w.logged.Write(p)
 }
 
 // Logged returns what the nodes have logged.
 func (w *World) Logged() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+	w.logging.Lock()
+	defer w.logging.Unlock()
 	return w.logged.String()
 }
 

@@ -29,13 +29,12 @@ func Replaces(c fsm.Command) bool {
 }
 
 // Differences says what a command has changed in the state to which it was applied, in phrases such as
-// "removed the rule reports". It says nothing about a new record whose event has all its fields. before
-// may be nil.
-func Differences(before *fsm.State, c fsm.Command) []string {
+// "removed the rule reports". It says nothing about a new record whose event has all its fields. Both
+// states may be nil.
+func Differences(before, after *fsm.State, c fsm.Command) []string {
 	if before == nil {
 		return nil
 	}
-	after, _ := before.Try(c)
 	var d differences
 	switch c := c.(type) {
 	case *fsm.PutRole:

@@ -1,0 +1,92 @@
+package security
+
+import (
+	"context"
+
+	"jeton/fsm"
+	"jeton/security/audit"
+	"jeton/security/internal/auditevent"
+)
+
+// proposalEvent is the audit event of a command that is being proposed. A revocation takes effect long before its
+// request ends if a member or a guard is unreachable, and the node may be killed meanwhile. So the event is recorded
+// as this node applies the command.
+type proposalEvent struct {
+	trail   *auditTrail
+	ctx     context.Context // of the request
+	command fsm.Command
+
+	applied  fsm.Code // "" until see is called
+	recorded bool
+}
+
+func (t *auditTrail) eventOf(ctx context.Context, c fsm.Command) *proposalEvent {
+	return &proposalEvent{trail: t, ctx: ctx, command: c}
+}
+
+// needsWatch reports whether see must watch the proposal. Other commands wait for nothing after their commit, and
+// have no differences.
+func (e *proposalEvent) needsWatch() bool {
+	return e.trail.wants(audit.SecurityConfigChange) && (fsm.Revokes(e.command) || auditevent.Replaces(e.command))
+}
+
+// watch returns a function that ends the proposal. Its error is that of the Log.
+func (e *proposalEvent) watch(state *fsm.Machine, id string) (end func(error)) {
+	stop := func() {}
+	if e.needsWatch() {
+		stop = state.Watch(id, e.see)
+	}
+	return func(err error) {
+		stop()
+		outcome, known := state.Outcome(id)
+		if err == nil && (!known || outcome.Code == fsm.Forgotten) {
+			err = ErrOutcomeUnknown
+		}
+		e.finish(outcome.Code, false, err)
+	}
+}
+
+// see records the event if the command has changed something.
+func (e *proposalEvent) see(a fsm.Applied) {
+	e.applied = a.Code
+	e.record(a, false, nil)
+}
+
+// finish records a change that see has not seen, or that may have happened. The watch must have stopped.
+func (e *proposalEvent) finish(code fsm.Code, again bool, err error) {
+	if e.applied != "" { // only the wait after the commit can have failed
+		code, err = e.applied, nil
+	}
+	e.record(fsm.Applied{Code: code}, again, err)
+}
+
+func (e *proposalEvent) record(a fsm.Applied, again bool, err error) {
+	outcome, changed := auditevent.OutcomeOf(a.Code, again, err)
+	if !changed || e.recorded || !e.trail.wants(audit.SecurityConfigChange) {
+		return
+	}
+	change, r := auditevent.ChangeBy(e.command), requestOf(e.ctx)
+	if change.Name == "" {
+		return
+	}
+	change.Outcome, e.recorded = outcome, true
+	e.trail.record(e.ctx, audit.SecurityConfigChange, r.lastCaller(), func(event *audit.Event) {
+		event.Change, event.Party = change, partyOf(r, e.command, change)
+		event.Differences = auditevent.Differences(a.Before, a.After, e.command)
+	})
+}
+
+// AuditProposal records a change that another member is proposing to this node, the leader. The member's own log
+// names who requested the change; this line is evidence even if the member is compromised. Call end with the error
+// of the commit.
+func (s *Service) AuditProposal(ctx context.Context, entry []byte) (end func(error)) {
+	if !s.audit.wants(audit.SecurityConfigChange) {
+		return func(error) {}
+	}
+	p, broken := fsm.Decode(entry)
+	// A member sends an entry again if the wait has failed. The leader of the first attempt has the event.
+	if _, repeated := s.state.Outcome(p.ID); broken != nil || repeated {
+		return func(error) {}
+	}
+	return s.audit.eventOf(ctx, p.Command).watch(s.state, p.ID)
+}
