@@ -170,7 +170,7 @@ func (s *Service) AdmitSeededNode(ctx context.Context, m peer.Node, inCluster fu
 		return err
 	}
 	state := s.state.Current()
-	command := &fsm.AdmitSeededMember{Member: fsm.Member(m)}
+	command := &fsm.AdmitSeededMember{Member: fsm.Member(m), Now: s.tenureTime()}
 	if holder, taken := state.MemberByName(m.Name); taken && holder.ID != m.ID && !inCluster(holder.ID) {
 		command.Replaces = holder.ID
 	}

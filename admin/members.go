@@ -160,8 +160,16 @@ func (s *Service) RecordVoting(ctx context.Context, term uint64, id string, vote
 
 // RetireNode records that an id must never be used again. The leader calls it, for its term.
 func (s *Service) RetireNode(ctx context.Context, term uint64, id string) error {
-	_, _, err := s.security.ProposeIn(ctx, term, &fsm.RemoveMember{ID: id})
+	_, _, err := s.security.ProposeIn(ctx, term, &fsm.RemoveMember{ID: id, Now: s.tenureTime()})
 	return err
+}
+
+// tenureTime returns the time for a command that begins or ends a membership, or 0 if the cluster cannot record it.
+func (s *Service) tenureTime() int64 {
+	if s.state.Current().Level() < fsm.TenureLevel {
+		return 0
+	}
+	return s.now().UnixMilli()
 }
 
 // UpdateNode records a member's name and addresses if they have changed.

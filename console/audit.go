@@ -80,7 +80,9 @@ func (c *console) audit(r *request) (view, error) {
 			data.Problems = append(data.Problems, n.Problem)
 		}
 	}
-	data.Off = !slices.ContainsFunc(found.Nodes, func(n security.AuditNode) bool { return n.Status != security.AuditOff })
+	data.Off = !slices.ContainsFunc(found.Nodes, func(n security.AuditNode) bool {
+		return n.Status != security.AuditOff && n.Status != security.AuditRemoved
+	})
 	data.Total, data.Routine = len(batches), q.SkipRoutine
 	data.Notes = slices.DeleteFunc(found.Notes, func(note string) bool { return slices.Contains(data.Problems, note) })
 	data.CutOff = found.More && data.Last() == data.Total

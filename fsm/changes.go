@@ -98,7 +98,7 @@ func (s *State) unexamined() State {
 	rest.tallies, rest.unbudgeted, rest.budget, rest.people = nil, 0, budgetSetting{}, nil
 	rest.enrollments, rest.oauthSince, rest.restoredServices = nil, 0, nil
 	// Guards need their cached callers most while the nodes are being replaced or repaired.
-	rest.ca, rest.rotation, rest.removed, rest.replicas, rest.repairs = nil, nil, nil, nil, nil
+	rest.ca, rest.rotation, rest.removed, rest.replicas, rest.repairs, rest.tenures = nil, nil, nil, nil, nil, nil
 	rest.rootSecret, rest.rootSalts = nil, nil // they decide whom callers trust, not whom guards admit
 	rest.lastRevocation, rest.outages, rest.guarded = 0, Outages{}, nil
 	return rest

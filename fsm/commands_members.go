@@ -45,7 +45,7 @@ func (c *AdmitMember) apply(next *State) Code {
 	case token.Expires <= c.Now:
 		return TokenExpired
 	}
-	if code := next.admit(&c.Member, c.Replaces); code != OK {
+	if code := next.admit(&c.Member, c.Replaces, c.Now); code != OK {
 		return code
 	}
 	used := *token
@@ -56,7 +56,7 @@ func (c *AdmitMember) apply(next *State) Code {
 
 // admit adds the member, unless its name belongs to a member that it does not replace,
 // or its id to a node with another key.
-func (s *State) admit(m *Member, replaces string) Code {
+func (s *State) admit(m *Member, replaces string, now int64) Code {
 	if known, there := s.Member(m.ID); there && known.Key != "" && known.Key != m.Key {
 		return Exists
 	}
@@ -66,9 +66,11 @@ func (s *State) admit(m *Member, replaces string) Code {
 		s.members = remove(s.members, holder.ID)
 		s.replicas = remove(s.replicas, holder.ID)
 		s.repairs = remove(s.repairs, holder.ID)
+		s.tenures = remove(s.tenures, holder.ID)
 	case taken && holder.ID != m.ID:
 		return NameTaken
 	}
+	s.beginTenure(m.ID, now)
 	s.members = put(s.members, m)
 	return OK
 }
@@ -79,13 +81,15 @@ type AdmitSeededMember struct {
 	Member Member `json:"member"`
 	// Replaces is as AdmitMember's.
 	Replaces string `json:"replaces,omitempty"`
+	// Now is in Unix milliseconds, by the proposer's clock. It needs TenureLevel.
+	Now int64 `json:"now,omitempty"`
 }
 
 func (c *AdmitSeededMember) apply(next *State) Code {
 	if next.Removed(c.Member.ID) {
 		return Removed
 	}
-	return next.admit(&c.Member, c.Replaces)
+	return next.admit(&c.Member, c.Replaces, c.Now)
 }
 
 // UpdateMember changes a member's name and addresses. It sets the member's key only if
@@ -116,12 +120,15 @@ func (c *UpdateMember) apply(next *State) Code {
 // RemoveMember retires a member's id for good.
 type RemoveMember struct {
 	ID string `json:"id"`
+	// Now is in Unix milliseconds, by the proposer's clock. It needs TenureLevel.
+	Now int64 `json:"now,omitempty"`
 }
 
 func (c *RemoveMember) apply(next *State) Code {
 	if next.Removed(c.ID) {
 		return NotFound
 	}
+	next.endTenure(c.ID, c.Now)
 	next.retire(c.ID)
 	return OK
 }
@@ -183,6 +190,11 @@ func (c *RecoverCluster) apply(next *State) Code {
 	cluster := *next.cluster
 	cluster.Lineage, cluster.UUID = append(slices.Clone(cluster.Lineage), cluster.UUID), c.UUID
 	next.cluster = &cluster
+	for _, m := range all(next.members) {
+		if m.Name != c.Member.Name { // the survivor keeps its audit log
+			next.endTenure(m.ID, c.Now)
+		}
+	}
 	for _, id := range c.Retired {
 		next.retire(id)
 	}

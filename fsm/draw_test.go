@@ -123,7 +123,7 @@ func anyMemberCommand() *rapid.Generator[Command] {
 		case 4:
 			return &UpdateMember{member.Draw(t, "member")}
 		default:
-			return rapid.SampledFrom([]Command{bootstrap(), anyRaise.Draw(t, "raise"), anyRecovery.Draw(t, "recovery"), &RemoveMember{"id0"}, &RemoveMember{"id1"}, &RemoveMember{""}}).Draw(t, "rare")
+			return rapid.SampledFrom([]Command{bootstrap(), anyRaise.Draw(t, "raise"), anyRecovery.Draw(t, "recovery"), &RemoveMember{ID: "id0"}, &RemoveMember{ID: "id1", Now: 5}, &RemoveMember{}}).Draw(t, "rare")
 		}
 	})
 }

@@ -93,7 +93,8 @@ var goldenSnapshots = map[string]func() *snapshot{
 	"testdata/snapshot/v1-integrity.txt":   goldenIntegritySnapshot,
 	"testdata/snapshot/v1-roots.txt":       goldenRootsSnapshot,
 	"testdata/snapshot/v1-level16.txt":     goldenLevel16Snapshot,
-	"testdata/snapshot/v1-level17.txt":     goldenSnapshot,
+	"testdata/snapshot/v1-level17.txt":     goldenLevel17Snapshot,
+	"testdata/snapshot/v1-tenures.txt":     goldenSnapshot,
 }
 
 // Before the next test, which reads what -update writes here.

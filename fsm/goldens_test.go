@@ -226,6 +226,12 @@ func goldenGivenSnapshotWith(add func(*snapshot)) func() *snapshot {
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenLevel17Snapshot()
+	golden.state.tenures = put(golden.state.tenures, &Tenure{ID: "node-0", Name: "node0", From: 1767225600000, Until: 1767312000000})
+	return golden
+}
+
+func goldenLevel17Snapshot() *snapshot {
 	golden := goldenLevel16Snapshot()
 	golden.state.rootSalts = put(golden.state.rootSalts, &rootSalt{orders, goldenRootSalt})
 	return golden

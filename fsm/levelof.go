@@ -31,6 +31,14 @@ func LevelOf(c Command) int {
 		if c.Review != nil {
 			return ReviewLevel
 		}
+	case *AdmitSeededMember:
+		if c.Now != 0 {
+			return TenureLevel
+		}
+	case *RemoveMember:
+		if c.Now != 0 {
+			return TenureLevel
+		}
 	case *StageRestore:
 		for _, r := range c.Records {
 			level = max(level, r.level())

@@ -54,6 +54,7 @@ type line struct {
 	Enrollment *EnrollmentString `json:"enrollment,omitempty"`
 
 	Repair *Repair `json:"repair,omitempty"`
+	Tenure *Tenure `json:"tenure,omitempty"`
 
 	RootSecret *Sensitive `json:"root_secret,omitempty"`
 	RootSalt   *rootSalt  `json:"root_salt,omitempty"`
@@ -113,6 +114,7 @@ func (s *snapshot) writeLines(out *lineWriter) (int64, error) {
 	writeAll(out, state.guarded, func(r *GuardedService) line { return line{Guarded: r} })
 	writeAll(out, state.enrollments, func(r *EnrollmentString) line { return line{Enrollment: r} })
 	writeAll(out, state.repairs, func(r *Repair) line { return line{Repair: r} })
+	writeAll(out, state.tenures, func(r *Tenure) line { return line{Tenure: r} })
 	out.line(line{RootSecret: state.rootSecret})
 	writeAll(out, state.rootSalts, func(r *rootSalt) line { return line{RootSalt: r} })
 	out.line(line{Restored: state.restored})
@@ -344,6 +346,8 @@ func (l *line) into(s *State, m *memory) error {
 		s.enrollments = put(s.enrollments, l.Enrollment)
 	case l.Repair != nil:
 		s.repairs = put(s.repairs, l.Repair)
+	case l.Tenure != nil:
+		s.tenures = put(s.tenures, l.Tenure)
 	case l.RootSecret != nil:
 		s.rootSecret = l.RootSecret
 	case l.RootSalt != nil:

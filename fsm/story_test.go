@@ -86,6 +86,7 @@ type contents struct {
 	Users      []User
 	Members    []Member
 	Removed    []string
+	Tenures    []Tenure
 	JoinTokens []JoinToken
 	Tokens     []ServiceToken
 
@@ -123,6 +124,7 @@ func contentsOf(s *State) contents {
 		Users:      values(s.users),
 		Members:    values(s.members),
 		Removed:    keys(s.removed),
+		Tenures:    values(s.tenures),
 		JoinTokens: values(s.joinTokens),
 		Tokens:     slices.Collect(s.AllServiceTokens()),
 

@@ -1,6 +1,7 @@
 package operations_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -37,7 +38,7 @@ func TestAReplacedNodeTakesItsAuditHistoryAlongAndTheCommandsSaySo(t *testing.T)
 					t.Errorf("one sentence must speak for all nodes: %s", got.Stderr)
 				}
 				at, _ := time.Parse(time.RFC3339, note[1])
-				if at.Sub(want).Abs() > 5*time.Second || strings.Contains(note[0], "removed") != lacks || strings.Contains(got.Stdout, "shop/first") == lacks {
+				if at.Sub(want).Abs() > 5*time.Second || strings.Contains(got.Stderr, "node0 was removed, so its events before ") != lacks || strings.Contains(got.Stdout, "shop/first") == lacks {
 					t.Errorf("want a history from %v: %+v", want, got)
 				}
 			}
@@ -58,6 +59,39 @@ func TestAReplacedNodeTakesItsAuditHistoryAlongAndTheCommandsSaySo(t *testing.T)
 			}
 		})
 	}
+}
+
+func TestOnlySearchesOfARemovedNodesMembershipAreIncomplete(t *testing.T) {
+	t.Parallel()
+	testkit.OnlyVirtual(t, "its waits would really take half an hour")
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}})
+		first := commandtest.OperatorAt(t, c.Nodes[0]).WithAccounts("shop/web")
+		first.Succeeds("token create shop/web/leaked")
+		time.Sleep(10 * time.Minute)
+		joined := time.Now()
+		second := commandtest.OperatorAt(t, c.Add())
+		c.WaitReady()
+		second.Succeeds("token revoke shop/web/leaked")
+		time.Sleep(10 * time.Minute)
+		first.Succeeds("node remove node1")
+		removed := time.Now()
+		second.Node.Stop()
+		time.Sleep(10 * time.Minute)
+
+		want := func(complete bool, bound string, at time.Time) {
+			t.Helper()
+			found := searchAudit(t, first.Node, "token_name=leaked&"+bound+"="+at.UTC().Format(time.RFC3339Nano))
+			named := strings.Contains(fmt.Sprint(found.Nodes), "node1 was removed, so its events between ")
+			if found.Complete != complete || named == complete {
+				t.Errorf("%s %v: want complete to be %v: %+v", bound, at, complete, found.Nodes)
+			}
+		}
+		want(true, "until", joined.Add(-2*time.Minute))
+		want(false, "until", joined.Add(time.Minute))
+		want(false, "since", removed)
+		want(true, "since", removed.Add(2*time.Minute))
+	})
 }
 
 func TestTheAuditHistoryBeginsLaterOnceItsFileIsDeleted(t *testing.T) {
