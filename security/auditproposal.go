@@ -73,6 +73,7 @@ func (e *proposalEvent) record(a fsm.Applied, again bool, err error) {
 	e.trail.record(e.ctx, audit.SecurityConfigChange, r.lastCaller(), func(event *audit.Event) {
 		event.Change, event.Party = change, partyOf(r, e.command, change)
 		event.Differences = auditevent.Differences(a.Before, a.After, e.command)
+		event.Restored = auditevent.RestoredBy(a.After, e.command)
 	})
 }
 

@@ -28,6 +28,7 @@ const (
 	RolledAway Cause = "older files were deleted"
 	Dropped    Cause = "some could not be written in time"
 	Crashed    Cause = "it crashed, or stopped before it had written them"
+	Unlisted   Cause = "the event of a restore does not name all the records that it changed"
 	Excluded   Cause = "xpack.security.audit.logfile.events leaves them out"
 
 	NoSummaries Cause = "an older release did not record what guards admitted"

@@ -173,6 +173,7 @@ func (s Source) encode(text []byte, e Event) []byte {
 	l.string("opaque_id", e.OpaqueID)
 	l.change(e.Change)
 	l.differences(e.Differences)
+	l.restored(e.Restored)
 	l.summary(e.Summary, e.GuardAddresses)
 	return append(l.text, "}\n"...)
 }

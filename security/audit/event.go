@@ -28,6 +28,7 @@ type Event struct {
 	Reason         string // of a refusal, from the list in docs/protect/troubleshooting.md
 	// Differences say what the Change has changed, such as "removed the rule reports".
 	Differences []string
+	Restored    Restored // zero unless the Change is a restore
 	// Summary is set if the event stands for requests that guards have admitted by themselves.
 	Summary *Summary
 	// GuardAddresses says where the requests of the Summary came from.

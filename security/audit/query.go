@@ -67,18 +67,25 @@ func (q Query) Kinds() Kinds {
 
 // Selects reports whether the query selects the event, whatever its time.
 func (q Query) Selects(r Record) bool {
+	if !q.selectsWithoutNames(r) {
+		return false
+	}
+	callers := []subject{{r.User, r.fields.Token}, {account: r.RunBy}, {account: r.fields.RunAs}}
+	return (q.hasService(r.service()) && slices.ContainsFunc(append(callers, r.subjects()...), q.isAbout)) || q.restoredIn(r) != nil
+}
+
+// selectsWithoutNames is Selects for the fields other than Account, Token and Service.
+func (q Query) selectsWithoutNames(r Record) bool {
 	switch {
 	case q.OnlyChanges() && !r.IsChange(),
 		q.SkipRoutine && r.isRoutine(),
 		q.Only == Refusals && r.Outcome != Refused,
 		q.Only == UnknownOutcomes && r.Outcome != Unknown,
 		q.RequestID != "" && q.RequestID != r.fields.RequestID,
-		!q.hasService(r.service()),
 		!strings.Contains(r.Action, q.Action) && !strings.Contains(r.fields.Action, q.Action):
 		return false
 	}
-	callers := []subject{{r.User, r.fields.Token}, {account: r.RunBy}, {account: r.fields.RunAs}}
-	return slices.ContainsFunc(append(callers, r.subjects()...), q.isAbout)
+	return true
 }
 
 // routineChanges happen whenever a credential is used as intended.

@@ -50,6 +50,8 @@ type Record struct {
 		Differences []string       `json:"differences"`
 		Addresses   GuardAddresses `json:"guard.addresses"`
 
+		Restored []RestoredRecords `json:"restored.records"`
+
 		Put, Create, Change, Delete, Invalidate map[string]any
 	}
 	kind   string         // of the changed object, such as service_token

@@ -123,6 +123,7 @@ func (s *search) line(ctx context.Context, line []byte) {
 	if from, dropped := droppedSpan.beginning(line); dropped && !s.dropped && !s.tooNew(from) {
 		s.Gaps, s.dropped = append(s.Gaps, Gap{Cause: Dropped, Before: at}), true
 	}
+	s.noteIncompleteRestore(line, at)
 	began := at
 	if from, isSummary := summarySpan.beginning(line); isSummary {
 		began = from

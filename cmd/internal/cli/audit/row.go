@@ -42,6 +42,14 @@ func (e eventRow) from() string {
 	return e.Address
 }
 
+// count returns how many calls or changes the event stands for.
+func (e eventRow) count() int64 {
+	if e.GuardAddresses != nil || e.Action == "events_dropped" {
+		return e.Count
+	}
+	return 1
+}
+
 // Cells implements cli.CSVRow.
 func (e eventRow) Cells() cli.Cells {
 	a := e.guardAddresses()
@@ -50,7 +58,7 @@ func (e eventRow) Cells() cli.Cells {
 		{"address", e.Address}, {"claimed_addresses", cmp.Or(e.Claimed, strings.Join(a.Claimed, "\n"))},
 		{"addresses_overflow", strconv.FormatBool(a.Overflow)}, {"addresses_unknown", strconv.FormatBool(a.Unknown)},
 		{"user", e.User}, {"token_name", e.TokenName}, {"service", e.Service}, {"rule", e.Rule}, {"reason", e.Reason},
-		{"count", strconv.FormatInt(e.Count, 10)}, {"sentence", e.Sentence},
+		{"count", strconv.FormatInt(e.count(), 10)}, {"sentence", e.Sentence},
 	}
 }
 
