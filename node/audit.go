@@ -103,9 +103,10 @@ func (n *Node) openAudit(id string) (auditLog, error) {
 			CoverageDir: coverage,
 			NewNode:     errors.Is(noRaft, os.ErrNotExist),
 			CheckSpace:  n.auditSpace(i),
+			SyncFailed:  n.recordFailedAuditSync,
 		}
 		if i == denialsFile {
-			options.Dir, options.CoverageDir = filepath.Join(s.PathData, denialsDir), ""
+			options.Dir, options.CoverageDir, options.SyncFailed = filepath.Join(s.PathData, denialsDir), "", nil
 			options.MaxSize, options.MaxFiles = min(s.AuditMaxSize, maxDenials), 1
 		}
 		l, err := audit.Open(options)
@@ -164,6 +165,13 @@ func (n *Node) keepAuditSynced() {
 		if err == nil {
 			_ = n.crashes.settle(settled) // the next attempt is soon
 		}
+	}
+}
+
+// recordFailedAuditSync makes searches incomplete for the events that a failed sync may have lost.
+func (n *Node) recordFailedAuditSync() {
+	if n.crashes != nil { // nil while the files are being opened, when they have no new events
+		n.crashes.syncFailed(n.clock.Now())
 	}
 }
 

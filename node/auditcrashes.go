@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"jeton/httpapi"
@@ -25,14 +26,17 @@ const (
 // maxCrashes limits the gaps in a crashRecord, because a search names each gap.
 const maxCrashes = 20
 
-// crashRecord has the periods for which crashes may have left the audit log without events. It is stored apart from
-// the log's files, so that it outlives their deletion.
+// crashRecord has the periods for which crashes and failed syncs may have left the audit log without events. It is
+// stored apart from the log's files, so that it outlives their deletion.
 type crashRecord struct {
-	running, stopped string      // paths
-	gaps             []audit.Gap // the oldest first; constant after openCrashRecord
+	running, stopped string // paths
+	// published is a copy of gaps, so that a search does not wait for a disk that hangs.
+	published atomic.Pointer[[]audit.Gap]
 
 	mu      sync.Mutex
-	unsaved bool // the file lacks the newest gap
+	gaps    []audit.Gap // the oldest first
+	settled time.Time   // as in storedCrashes
+	unsaved bool        // the file lacks the newest gap
 	closed  bool
 }
 
@@ -52,7 +56,8 @@ func openCrashRecord(dir string, now time.Time) *crashRecord {
 		stored, err = integrity.ReadJSON[storedCrashes](r.stopped)
 		_ = renameDurably(r.stopped, r.running) // if there is no file yet, settle creates it
 	}
-	r.gaps = stored.Gaps
+	r.gaps, r.settled = stored.Gaps, stored.Settled
+	r.published.Store(new(slices.Clone(r.gaps)))
 	switch {
 	case crashed:
 		r.add(audit.Gap{Events: "events", Cause: audit.Crashed, After: stored.Settled, Before: now})
@@ -62,18 +67,19 @@ func openCrashRecord(dir string, now time.Time) *crashRecord {
 	return r
 }
 
-// add appends a gap. It joins gaps that overlap, as in a crash loop, and the oldest gaps beyond maxCrashes.
+// add appends a gap. It joins overlapping gaps of one cause, as in a crash loop, and the oldest beyond maxCrashes.
 func (r *crashRecord) add(gap audit.Gap) {
 	if gap.Before.Before(gap.After) { // the clock was set back, so assume the usual length
 		gap.Before = gap.After.Add(httpapi.MaxTimeout + auditSyncInterval)
 	}
 	r.gaps, r.unsaved = append(r.gaps, gap), true
-	if previous := len(r.gaps) - 2; previous >= 0 && !gap.After.After(r.gaps[previous].Before) {
+	if previous := len(r.gaps) - 2; previous >= 0 && gap.Cause == r.gaps[previous].Cause && !gap.After.After(r.gaps[previous].Before) {
 		r.joinWithNext(previous)
 	}
 	if len(r.gaps) > maxCrashes {
 		r.joinWithNext(0)
 	}
+	r.published.Store(new(slices.Clone(r.gaps)))
 }
 
 func (r *crashRecord) joinWithNext(i int) {
@@ -92,10 +98,25 @@ func (r *crashRecord) joinWithNext(i int) {
 func (r *crashRecord) settle(before time.Time) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.settled = before
+	return r.save()
+}
+
+// syncFailed adds a gap for the events that were not settled. If the gap cannot be saved, the file keeps its settled
+// time, and the next run finds a crash that covers the gap.
+func (r *crashRecord) syncFailed(now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.add(audit.Gap{Events: "events", Cause: audit.NotSynced, After: r.settled, Before: now})
+	_ = r.save() // settle tries again
+}
+
+// save writes the file; r.mu is held.
+func (r *crashRecord) save() error {
 	if r.closed {
 		return nil
 	}
-	err := integrity.WriteJSON(r.running, storedCrashes{before, r.gaps})
+	err := integrity.WriteJSON(r.running, storedCrashes{r.settled, r.gaps})
 	r.unsaved = r.unsaved && err != nil
 	return err
 }

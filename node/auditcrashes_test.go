@@ -94,3 +94,36 @@ func TestADamagedCrashRecordLeavesAGapWithoutABeginning(t *testing.T) {
 		wantGaps(t, startAt(t, dir, 10), audit.Gap{Events: "events", Cause: cause, Before: minute(10)})
 	}
 }
+
+func TestAFailedSyncLeavesAGapThatLaterSyncsKeep(t *testing.T) {
+	dir := t.TempDir()
+	r := startAt(t, dir, 10)
+	r.syncFailed(minute(11))
+	r.syncFailed(minute(12))
+	gap := audit.Gap{Events: "events", Cause: audit.NotSynced, After: minute(5), Before: minute(12)}
+	if got := *r.published.Load(); !slices.Equal(got, []audit.Gap{gap}) {
+		t.Errorf("a search gets %v", got)
+	}
+	if err := r.settle(minute(20)); err != nil {
+		t.Fatal(err)
+	}
+	r.close(false)
+	wantGaps(t, startAt(t, dir, 30), gap)
+}
+
+func TestAFailedSyncThatCannotBeRecordedCountsAsACrash(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "coverage")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	r := startAt(t, dir, 10)
+	if err := os.Rename(dir, dir+".away"); err != nil {
+		t.Fatal(err)
+	}
+	r.syncFailed(minute(11))
+	if err := os.Rename(dir+".away", dir); err != nil {
+		t.Fatal(err)
+	}
+	r.close(false)
+	wantGaps(t, startAt(t, dir, 30), crashGap(5, 30))
+}

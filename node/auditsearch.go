@@ -11,16 +11,16 @@ import (
 	"jeton/security/audit"
 )
 
-// searchableLog is an auditLog with the gaps that crashes have left in all its files.
+// searchableLog is an auditLog with the gaps that crashes and failed syncs have left in all its files.
 type searchableLog struct {
 	auditLog
-	crashes []audit.Gap
+	crashes *crashRecord
 }
 
 // Search implements security.AuditSearcher.
 func (l searchableLog) Search(ctx context.Context, q audit.Query) (audit.Found, error) {
 	found, err := l.searchFiles(ctx, q)
-	for _, gap := range l.crashes {
+	for _, gap := range *l.crashes.published.Load() {
 		if q.Until.IsZero() || !q.Until.Before(gap.After) {
 			found.Gaps = append(found.Gaps, gap)
 		}

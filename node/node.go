@@ -296,7 +296,7 @@ func (n *Node) openServices() error {
 	}
 	var auditor security.Auditor
 	if n.audit != nil {
-		auditor = searchableLog{n.audit, n.crashes.gaps}
+		auditor = searchableLog{n.audit, n.crashes}
 	}
 	n.security, err = security.New(security.Config{
 		Log:             n.adapter,

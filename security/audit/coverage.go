@@ -29,6 +29,8 @@ const (
 	Dropped    Cause = "some could not be written in time"
 	Crashed    Cause = "it crashed, or stopped before it had written them"
 	Unlisted   Cause = "the event of a restore does not name all the records that it changed"
+	NotSynced  Cause = "its disk failed to store them"
+	Damaged    Cause = "lines of its files are damaged"
 	Excluded   Cause = "xpack.security.audit.logfile.events leaves them out"
 
 	NoSummaries Cause = "an older release did not record what guards admitted"

@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"jeton/internal/system/fsync"
 	"jeton/internal/system/localfile"
 )
 
@@ -31,6 +29,8 @@ type Options struct {
 	// CheckSpace returns an error if that many bytes must not be written into the directory now. The events then
 	// wait in the queue. If it is nil, the log writes until the disk is full.
 	CheckSpace func(dir string, size int) error
+	// SyncFailed, if set, is called when the events since the last successful Sync may be lost.
+	SyncFailed func()
 
 	Room  int           // capacity of the queue, in events; 0: 8192
 	Retry time.Duration // between attempts to write; 0: a second
@@ -47,7 +47,7 @@ const usualLine = 768
 type Stats struct {
 	Events      uint64 // that were written
 	Dropped     uint64 // because the queue was full
-	WriteErrors uint64 // attempts to write that failed
+	WriteErrors uint64 // attempts to write or sync that failed
 	Queued      int    // events that wait to be written
 }
 
@@ -86,6 +86,7 @@ func Open(o Options) (*Log, error) {
 		out:  &output{dir: o.Dir, name: o.Name, maxSize: o.MaxSize, maxFiles: o.MaxFiles, open: o.open, checkSpace: o.CheckSpace},
 		stop: make(chan struct{}), giveUp: make(chan struct{}), done: make(chan struct{}),
 	}
+	l.out.syncFailed = l.noteFailedSync
 	if err := l.out.tryOpen(); err != nil && !localfile.IsFull(err) { // the first write opens the file again
 		return nil, fmt.Errorf("open the audit log: %w; set [path.logs] to a directory that this user may write to", err)
 	}
@@ -132,15 +133,15 @@ func (l *Log) Sync(ctx context.Context) error {
 	if l.Drain(ctx); l.written.Load() < queued {
 		return errors.New("events of the audit log are waiting to be written")
 	}
-	// Only the writer may use its own descriptor. The writer syncs each file that it closes.
-	f, err := os.OpenFile(l.out.path(), os.O_WRONLY, 0)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil // the file was rotated, and has had no event since
+	return l.out.sync() // the writer syncs each file that it closes
+}
+
+func (l *Log) noteFailedSync(err error) {
+	l.failures.Add(1)
+	l.o.Logger.Error("cannot sync the audit log, so its latest events may be lost; check the disk of path.logs", "error", err)
+	if l.o.SyncFailed != nil {
+		l.o.SyncFailed()
 	}
-	if err != nil {
-		return err
-	}
-	return errors.Join(fsync.File(f), f.Close())
 }
 
 // Size returns the length of the event's line, in bytes.

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"jeton/internal/system/fsync"
@@ -25,13 +26,17 @@ type file interface {
 	Close() error
 }
 
-// output is the current file and the rolled-over ones. Only the writer uses it.
+// output is the current file and the rolled-over ones. Only the writer uses it, except for sync.
 type output struct {
 	dir, name  string
 	maxSize    int64
 	maxFiles   int
 	open       opener
 	checkSpace func(dir string, size int) error // may be nil
+	syncFailed func(error)
+
+	// syncing guards the writer's changes of file and info against sync.
+	syncing sync.Mutex
 
 	file file        // nil: it must be opened
 	info fs.FileInfo // of the open file
@@ -86,7 +91,9 @@ func (o *output) reopen() error {
 	if err != nil {
 		return err
 	}
+	o.syncing.Lock()
 	o.file, o.info, o.size, o.limit, o.begun = f, info, info.Size(), o.maxSize, 0
+	o.syncing.Unlock()
 	if o.regular() && !endsWithLine(o.path(), o.size) {
 		// The process was killed in the middle of a line.
 		n, err := f.Write([]byte("\n"))
@@ -160,13 +167,30 @@ func (o *output) prepare(more int64) (rolling, err error) {
 	return rolling, err
 }
 
-// close ignores errors: every line was already passed to the file.
-func (o *output) close() {
-	if o.file != nil {
-		_ = fsync.File(o.file)
-		_ = o.file.Close()
-		o.file, o.begun = nil, 0
+// sync uses the writer's descriptor, because Linux reports a failure once to each descriptor. After a failure, Linux
+// may drop the unwritten pages, and the next sync succeeds without them.
+func (o *output) sync() error {
+	o.syncing.Lock()
+	defer o.syncing.Unlock()
+	if o.file == nil || !o.regular() {
+		return nil
 	}
+	err := fsync.File(o.file)
+	if err != nil {
+		o.syncFailed(err)
+	}
+	return err
+}
+
+func (o *output) close() {
+	if o.file == nil {
+		return
+	}
+	_ = o.sync() // it reports its failure
+	o.syncing.Lock()
+	defer o.syncing.Unlock()
+	_ = o.file.Close()
+	o.file, o.begun = nil, 0
 }
 
 // rolled is a rolled-over file, such as NAME-2026-05-04-1.json: the day on which it was

@@ -55,7 +55,7 @@ func (l *Log) searchFiles(ctx context.Context, q Query) (Found, error) {
 		s.missing = c.Missing
 	}
 	if err := s.file(ctx, l.out.path()); err != nil || s.done {
-		return s.Found, err
+		return s.result(), err
 	}
 	// Listed only now, so that no file is missed that was rolled over meanwhile.
 	files, err := l.out.rolled()
@@ -64,7 +64,12 @@ func (l *Log) searchFiles(ctx context.Context, q Query) (Found, error) {
 			break
 		}
 	}
-	return s.Found, err
+	return s.result(), err
+}
+
+func (s *search) result() Found {
+	s.Gaps = append(s.Gaps, s.damage.gaps()...)
+	return s.Found
 }
 
 // search reads files from the newest line to the oldest.
@@ -75,6 +80,7 @@ type search struct {
 	size    int              // of the records' lines
 	read    []fs.FileInfo    // the files so far; one of them may come again under its rolled-over name
 	missing []missingReports // as in coverage
+	damage  damage
 	done    bool
 	dropped bool // Gaps has the latest dropped events
 }
@@ -104,8 +110,18 @@ func (s *search) file(ctx context.Context, path string) error {
 		s.missing = nil
 		return nil
 	}
+	if s.damage.newer.IsZero() {
+		s.damage.newer = info.ModTime()
+	}
+	unfinished := true // the text after the last line feed, which the writer may be continuing
 	return linesBackward(f, info.Size(), func(line []byte) bool {
-		s.line(ctx, line)
+		switch {
+		case !isDamaged(line):
+			s.line(ctx, line)
+		case len(line) > 0 && (!unfinished || bytes.IndexByte(line, 0) >= 0):
+			s.damage.noteDamaged()
+		}
+		unfinished = false
 		return !s.done
 	})
 }
@@ -119,7 +135,8 @@ func firstTime(f io.ReaderAt) (time.Time, bool) {
 func (s *search) tooNew(t time.Time) bool { return !s.query.Until.IsZero() && t.After(s.query.Until) }
 
 func (s *search) line(ctx context.Context, line []byte) {
-	at, ok := timeOf(line)
+	at, _ := timeOf(line) // isDamaged has checked it
+	s.damage.noteIntact(at, s.query)
 	if from, dropped := droppedSpan.beginning(line); dropped && !s.dropped && !s.tooNew(from) {
 		s.Gaps, s.dropped = append(s.Gaps, Gap{Cause: Dropped, Before: at}), true
 	}
@@ -132,7 +149,6 @@ func (s *search) line(ctx context.Context, line []byte) {
 		}
 	}
 	switch {
-	case !ok:
 	case at.Add(disorder).Before(s.query.Since):
 		s.done = true
 	case ctx.Err() != nil:
@@ -140,6 +156,9 @@ func (s *search) line(ctx context.Context, line []byte) {
 	case at.Before(s.query.Since) || s.tooNew(began) || !s.sieve(line):
 	default:
 		r, ok := ParseRecord(line)
+		if !ok {
+			s.damage.noteDamaged()
+		}
 		if !ok || !s.query.Selects(r) {
 			return
 		}

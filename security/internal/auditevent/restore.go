@@ -16,14 +16,17 @@ var restoreVerbs = map[string]string{
 var searchedKinds = []string{fsm.KindServiceToken, fsm.KindTrust, fsm.KindServiceAccount, fsm.KindUser, "person", fsm.ServiceKind}
 
 // RestoredBy returns what a command has restored. after is nil if this node did not see the command being applied.
-func RestoredBy(after *fsm.State, c fsm.Command) (r audit.Restored) {
+func RestoredBy(after *fsm.State, c fsm.Command) audit.Restored {
 	if _, isRestore := c.(*fsm.CommitRestore); !isRestore {
-		return r
+		return audit.Restored{}
 	}
 	if after == nil {
 		return audit.Restored{Incomplete: true}
 	}
-	report := after.Restored()
+	return restoredIn(after.Restored())
+}
+
+func restoredIn(report *fsm.Restored) (r audit.Restored) {
 	wasEmpty := report.Foreign
 	for _, l := range report.Listings {
 		verb, changed := restoreVerbs[l.What]
