@@ -65,7 +65,7 @@ func TestTheReportOfARestoreCanBeReadAgain(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 	w.ask("PUT /_security/role/later {}")
-	done := exchange(t, address, restore+"\n\n"+backup)
+	done := exchange(t, address, restore+"\nX-Jeton-Confirm: true\n\n"+backup)
 	const (
 		want = `{"id":"r1","at":"2025-12-31T23:00:00Z","by":"elastic","dry_run":false,"bring_back":true,"foreign":false,"backup":{"cluster_uuid":"Xk2","cluster_name":"jeton","index":`
 		then = `"made":"2025-12-31T23:00:00Z","version":"1.0.0"},"elastic_password":"kept",`

@@ -119,8 +119,7 @@ func TestEnrolledTokensAndPeopleWorkAfterAGoldenBackupIsRestored(t *testing.T) {
 				testkit.Virtual(t, func(t *testing.T) {
 					p := startGoldenPlant(t, golden, 1)
 					p.node = p.cluster.Nodes[0]
-					story.Must(t, p.node, http.MethodPost, "/_jeton/backup/_restore", passphrase+string(goldenFile(t, release, file)))
-					p.cluster.Password = "golden-elastic"
+					restoreGolden(t, p.cluster, passphrase+string(goldenFile(t, release, file)))
 
 					p.wantRuleForPeople()
 

@@ -160,8 +160,7 @@ func TestAServiceKeepsAutomaticTLSUnderANewRootAfterAGoldenBackupIsRestored(t *t
 				testkit.Virtual(t, func(t *testing.T) {
 					c := nodetest.StartWith(t, 1, optionsAt(golden.Written))
 					n := c.Nodes[0]
-					story.Must(t, n, http.MethodPost, "/_jeton/backup/_restore", passphrase+string(goldenFile(t, release, file)))
-					c.Password = "golden-elastic"
+					restoreGolden(t, c, passphrase+string(goldenFile(t, release, file)))
 					if service := story.Must(t, n, http.MethodGet, "/_jeton/service/bank/vault", "").Body; !strings.Contains(service, `"tls":"auto"`) {
 						t.Errorf("the service is %s", service)
 					}

@@ -207,8 +207,7 @@ func TestARuleKeepsItsExpiryAndNoRootReturnsAfterAGoldenBackupIsRestored(t *test
 		for file, passphrase := range map[string]string{"plain.backup": "", "sealed.backup": `{"passphrase":"golden-passphrase"}` + "\n"} {
 			restore := func(t *testing.T, now time.Time) goldenClinic {
 				c := nodetest.StartWith(t, 1, optionsAt(now))
-				story.Must(t, c.Nodes[0], http.MethodPost, "/_jeton/backup/_restore", passphrase+string(goldenFile(t, release, file)))
-				c.Password = "golden-elastic"
+				restoreGolden(t, c, passphrase+string(goldenFile(t, release, file)))
 				return goldenClinic{goldenLevel17: golden, t: t, release: release, cluster: c, node: c.Nodes[0]}
 			}
 			t.Run(file+" before the expiry", func(t *testing.T) {

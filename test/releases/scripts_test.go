@@ -136,6 +136,7 @@ var intendedDifferences = []difference{
 	{lines: "token list", prints: "elastic/kibana/twin"},
 	{lines: "token create elastic/kibana/twin", code: 1},
 	{lines: "user create twin --new-password-file listed.txt", code: 1},
+	{lines: "backup save earlier.backup; account create lab/later; backup restore earlier.backup", code: 1},
 	{lines: "ca rotate", code: 1},
 }
 

@@ -25,9 +25,9 @@ func TestARestoreNamesTheMachinesThatItLocksOut(t *testing.T) {
 		s.ann.Succeeds("jeton token create shop/web/delivered")
 
 		for _, flags := range []string{"--dry-run ", ""} {
-			s.admin.Succeeds("jeton backup restore "+flags+backup, "'jeton token create ACCOUNT/NAME --enroll': shop/web/added\n")
+			s.admin.Succeeds("jeton backup restore --yes "+flags+backup, "'jeton token create ACCOUNT/NAME --enroll': shop/web/added\n")
 		}
-		s.admin.Succeeds("jeton backup restore --bring-back "+backup,
+		s.admin.Succeeds("jeton backup restore --yes --bring-back "+backup,
 			"'jeton token rotate ACCOUNT/NAME --enroll': shop/web/again shop/web/late\n", "'jeton token renew': shop/web/steady\n")
 		s.wantStatus(http.StatusOK, s.file(steady, "token"))
 		for dir, repair := range map[string]string{added: "create shop/web/added", again: "rotate shop/web/again", late: "rotate shop/web/late"} {
@@ -37,7 +37,7 @@ func TestARestoreNamesTheMachinesThatItLocksOut(t *testing.T) {
 		}
 
 		other := newSite(s.T, nodetest.StartWith(s.T, 1, nodetest.Options{Settings: []string{story.TokenServiceOn, "xpack.security.http.ssl.enabled=true"}}))
-		other.admin.Succeeds("jeton backup restore "+backup, "--enroll': shop/web/late\n", "--enroll': shop/web/again shop/web/steady\n", "enrolled after the backup")
+		other.admin.Succeeds("jeton backup restore --yes "+backup, "--enroll': shop/web/late\n", "--enroll': shop/web/again shop/web/steady\n", "enrolled after the backup")
 	})
 }
 

@@ -91,7 +91,7 @@ func TestANewClusterAtTheSameAddressGetsTokensOnlyAfterARestore(t *testing.T) {
 			s.wantNoForeignToken()
 			s.machine("").Exits(1, "jeton token renew --identity "+guard, "a different cluster", "jeton enroll --replace")
 
-			s.admin.Succeeds("jeton backup restore " + backup)
+			s.admin.Succeeds("jeton backup restore --yes " + backup)
 			time.Sleep(2 * time.Minute)
 			call()
 		}

@@ -70,11 +70,11 @@ func TestAStringOnlyEnrollsAndIsInNoBackupOrLog(t *testing.T) {
 
 		backup := filepath.Join(s.TempDir(), "backup")
 		s.admin.Succeeds("jeton backup save " + backup)
-		s.admin.Succeeds("jeton backup restore " + backup)
+		s.admin.Succeeds("jeton backup restore --yes " + backup)
 		s.machine(text).Exits(64, "jeton enroll "+text, "on stdin")
 		s.ann.Input(text).Succeeds("jeton token inspect --value-file -", "enrollment string", "valid")
 		s.ann.Input(text).Succeeds("jeton token revoke --value-file -", "revoked on all nodes")
-		s.admin.Succeeds("jeton backup restore --bring-back " + backup)
+		s.admin.Succeeds("jeton backup restore --yes --bring-back " + backup)
 		s.machine(text).Exits(1, "jeton enroll "+s.newDirectory(), "does not know this enrollment string")
 		s.ann.Succeeds("jeton token show shop/web/host1", "the string no longer works")
 	})

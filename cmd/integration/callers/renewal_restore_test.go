@@ -49,7 +49,7 @@ func TestAHolderRepeatsTheRenewalThatARestoreForgot(t *testing.T) {
 
 		renew(w, 1, "plain") // a cluster that is still empty must not make the holder give up
 		time.Sleep(5 * time.Second)
-		testkit.WantIn(t, w.admin(t).Printed(0, "backup", "restore", backup), "recover by themselves", "shop/web/plain", "Repeat every revocation")
+		testkit.WantIn(t, w.admin(t).Printed(0, "backup", "restore", "--yes", backup), "recover by themselves", "shop/web/plain", "Repeat every revocation")
 		testkit.WantIn(t, renew(w, 0, "plain"), "repeated the renewal of shop/web/plain")
 		if testkit.WantIn(t, renew(w, 0, "plain"), "is not due"); valueIn(t, paths["plain"]) != renewed || !w.works(renewed) {
 			t.Error("the holder must keep its value, which must work")
@@ -104,7 +104,7 @@ func TestGuardsAndProxiesRecoverFromARestore(t *testing.T) {
 		start()
 		defer stop()
 		time.Sleep(3*time.Minute + 5*time.Second)
-		w.admin(t).Must("backup", "restore", backup, "--bring-back")
+		w.admin(t).Must("backup", "restore", "--yes", backup, "--bring-back")
 		time.Sleep(time.Minute)
 		for account, s := range running {
 			if !w.works(valueIn(t, paths[account])) || s.Stderr.Count("repeated the renewal") != 1 {
@@ -114,7 +114,7 @@ func TestGuardsAndProxiesRecoverFromARestore(t *testing.T) {
 
 		// Both exit if their first login is refused.
 		stop()
-		w.admin(t).Must("backup", "restore", backup, "--bring-back")
+		w.admin(t).Must("backup", "restore", "--yes", backup, "--bring-back")
 		start()
 	})
 }
@@ -129,11 +129,11 @@ func TestARestoreNamesTheTokensThatFellDue(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		backup := w.backup(t)
 		time.Sleep(15 * time.Second)
-		if out := w.admin(t).Printed(0, "backup", "restore", backup); strings.Contains(out, "shop/web/") || strings.Contains(out, "revocation") {
+		if out := w.admin(t).Printed(0, "backup", "restore", "--yes", backup); strings.Contains(out, "shop/web/") || strings.Contains(out, "revocation") {
 			t.Errorf("this restore changes no token: %s", out)
 		}
 		for _, flag := range []string{"--dry-run", "--id=r", "--id=r"} {
-			out := strings.Join(strings.Fields(w.admin(t).Printed(0, "backup", "restore", backup, "--bring-back", flag, "-o", "json")), " ")
+			out := strings.Join(strings.Fields(w.admin(t).Printed(0, "backup", "restore", "--yes", backup, "--bring-back", flag, "-o", "json")), " ")
 			testkit.WantIn(t, out, `"recovering": { "total": 1, "names": [ "shop/web/due" ] }`, `"expired": { "total": 1, "names": [ "shop/web/expired" ] }`,
 				": shop/web/due", "jeton token rotate", ": shop/web/expired", "Repeat every revocation")
 		}

@@ -48,7 +48,7 @@ func TestTheLargestRecordsSurviveABackupARestoreAndARestart(t *testing.T) {
 		for _, path := range []string{user, role, privilege + "/app/read"} {
 			story.Must(t, n, http.MethodDelete, path, "")
 		}
-		story.Must(t, n, http.MethodPost, story.RestorePath+"?bring_back", saved)
+		story.Must(t, n, http.MethodPost, story.RestorePath+"?bring_back", saved, story.Confirmed)
 		n.Stop()
 		n.Restart()
 		c.WaitReady()

@@ -84,7 +84,7 @@ func TestARestoreUnderTrafficRevokesAndKeepsWhatItReports(t *testing.T) {
 
 		traffic := using(t, c, map[string]nodetest.Option{"kept": kept, "turned": newSecret, "late": late})
 		var a nodetest.Answer
-		traffic.revoking("late", func() { a = story.Must(t, second, http.MethodPost, story.RestorePath+"?id=r1", backup) })
+		traffic.revoking("late", func() { a = story.Must(t, second, http.MethodPost, story.RestorePath+"?id=r1", backup, story.Confirmed) })
 		atEveryNode(t, c, "made after the backup", late, http.StatusUnauthorized)
 		atEveryNode(t, c, "a user made after the backup", lateUser, http.StatusUnauthorized)
 		atEveryNode(t, c, "deleted since", deleted, http.StatusUnauthorized)
@@ -103,12 +103,12 @@ func TestARestoreUnderTrafficRevokesAndKeepsWhatItReports(t *testing.T) {
 		wantNamed(t, a, "user", "stays_revoked", "gone")
 		wantNamed(t, a, "user", "stays_as_is", "changes", "disabled")
 		wantNamed(t, a, "user", "dropped", "late")
-		wantNamed(t, a, "role", "returned", "holder")
+		wantNamed(t, a, "role", "stays_revoked", "holder")
 		wantNamed(t, a, "role", "dropped", "late")
 		if by := a.Header.Get(confirmed); by != "3/3" {
 			t.Errorf("confirmed by %q", by)
 		}
-		if again := story.Must(t, first, http.MethodPost, story.RestorePath+"?id=r1", backup).Body; again == "" || !strings.Contains(again, `"id":"r1"`) {
+		if again := story.Must(t, first, http.MethodPost, story.RestorePath+"?id=r1", backup, story.Confirmed).Body; again == "" || !strings.Contains(again, `"id":"r1"`) {
 			t.Errorf("a second time: %s", again)
 		}
 		if last := story.Must(t, first, http.MethodGet, story.RestorePath+"/r1", "").JSON(t); fmt.Sprint(last["records"]) != fmt.Sprint(a.JSON(t)["records"]) {
@@ -204,26 +204,26 @@ func TestOnRequestARestoreBringsRevokedCredentialsBackAndNamesThem(t *testing.T)
 
 		dry := story.Must(t, n, http.MethodPost, story.RestorePath+"?bring_back&dry_run", backup, story.As("elastic", "another-password"))
 		atEveryNode(t, c, "deleted, before", deleted, http.StatusUnauthorized)
-		a := story.Must(t, n, http.MethodPost, story.RestorePath+"?bring_back", backup, story.As("elastic", "another-password"))
+		a := story.Must(t, n, http.MethodPost, story.RestorePath+"?bring_back", backup, story.As("elastic", "another-password"), story.Confirmed)
 		for _, answer := range []nodetest.Answer{dry, a} {
 			wantNamed(t, answer, "service_token", "returned", fleetTokens+"deleted")
 			wantNamed(t, answer, "service_token", "overwritten", fleetTokens+"turned")
 			wantNamed(t, answer, "user", "returned", "gone")
-			wantNamed(t, answer, "user", "overwritten", "elastic")
 		}
-		if got := a.JSON(t)["elastic_password"]; got != "from_backup" {
+		if got := a.JSON(t)["elastic_password"]; got != "kept" {
 			t.Errorf("the password of elastic: %v", got)
 		}
 		atEveryNode(t, c, "deleted", deleted, http.StatusOK)
 		atEveryNode(t, c, "the secret before the rotation", turned, http.StatusOK)
 		atEveryNode(t, c, "the secret since the rotation", newSecret, http.StatusUnauthorized)
 		atEveryNode(t, c, "the user", gone, http.StatusOK)
-		atEveryNode(t, c, "elastic's password since", story.As("elastic", "another-password"), http.StatusUnauthorized)
+		atEveryNode(t, c, "elastic's password since", story.As("elastic", "another-password"), http.StatusOK)
+		c.Password = "another-password"
 	})
 }
 
 // The first restore into a new cluster restores everything, and says so: the new cluster does not
-// know what was revoked. Later restores do.
+// know what was revoked. A second restore could undo a revocation, so it must be asked to.
 func TestABackupOfAnotherClusterIsRestoredCompletelyOnce(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
@@ -242,11 +242,7 @@ func TestABackupOfAnotherClusterIsRestoredCompletelyOnce(t *testing.T) {
 		atEveryNode(t, c, "one more", deleted, http.StatusOK)
 
 		story.Must(t, c.Nodes[0], http.MethodDelete, story.Tokens+"/deleted", "")
-		second := story.Must(t, c.Nodes[1], http.MethodPost, story.RestorePath, backup)
-		wantNamed(t, second, "service_token", "stays_revoked", fleetTokens+"deleted")
-		if second.JSON(t)["foreign"] != false {
-			t.Errorf("%s", second.Body)
-		}
+		story.WantStatus(t, http.StatusConflict, c.Nodes[1].Do(http.MethodPost, story.RestorePath, backup, story.Confirmed), "the second restore")
 		atEveryNode(t, c, "deleted since", deleted, http.StatusUnauthorized)
 		atEveryNode(t, c, "the other", kept, http.StatusOK)
 	})
@@ -274,7 +270,7 @@ func restoreSlowly(t *testing.T, n *nodetest.Node, id, backup string) *slowly {
 	body, pipe := io.Pipe()
 	s := &slowly{answer: make(chan nodetest.Answer, 1), err: make(chan error, 1), rest: backup[len(backup)-100:], pipe: pipe}
 	go func() {
-		a, err := n.Try(http.MethodPost, story.RestorePath+"?id="+id, "", func(r *http.Request) {
+		a, err := n.Try(http.MethodPost, story.RestorePath+"?id="+id, "", story.Confirmed, func(r *http.Request) {
 			r.Body, r.ContentLength = body, -1
 		})
 		_ = body.CloseWithError(io.ErrClosedPipe) // a node that is gone reads no more
@@ -347,7 +343,7 @@ func TestARestoreWhoseNodeIsGoneCanBeRepeated(t *testing.T) {
 		atEveryNode(t, c, "made after the backup", late, http.StatusOK)
 		n.Restart() // with the stage in its log
 		c.WaitReady()
-		wantNamed(t, story.Must(t, other, http.MethodPost, story.RestorePath+"?id=r1", backup), "service_token", "stays_revoked", fleetTokens+"deleted")
+		wantNamed(t, story.Must(t, other, http.MethodPost, story.RestorePath+"?id=r1", backup, story.Confirmed), "service_token", "stays_revoked", fleetTokens+"deleted")
 		atEveryNode(t, c, "made after the backup", late, http.StatusUnauthorized)
 		atEveryNode(t, c, "deleted since", deleted, http.StatusUnauthorized)
 		story.Must(t, n, http.MethodGet, story.RestorePath+"/r1", "")

@@ -47,9 +47,8 @@ func TestRevocationsWarnAfterEveryRestoreOfALostClustersBackup(t *testing.T) {
 	const forget = "forget"
 	for name, steps := range map[string][]string{
 		"a backup without services":         {"early"},
-		"an early backup, then a later one": {"early", "late"},
 		"a later backup with --bring-back":  {"early", "late --bring-back"},
-		"a late backup, then an early one":  {"late", "early"},
+		"a late backup, then an early one":  {"late", "early --bring-back"},
 		"a declaration between two backups": {"late", forget, "late --bring-back"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -68,14 +67,14 @@ func TestRevocationsWarnAfterEveryRestoreOfALostClustersBackup(t *testing.T) {
 						continue
 					}
 					args := strings.Fields(step)
-					s.Must(append([]string{"backup", "restore", backups[args[0]]}, args[1:]...)...)
+					s.Must(append([]string{"backup", "restore", "--yes", backups[args[0]]}, args[1:]...)...)
 				}
 				revoked := s.Printed(0, "token", "revoke", "shop/web", "leaked")
 				s.wantAdmitted(g, token)
 				testkit.WantIn(s.T, revoked, "warning:", "a previous cluster")
 
 				s.Must("fleet", "forget", "previous-cluster")
-				s.Must("backup", "restore", s.backup())
+				s.Must("backup", "restore", "--yes", s.backup())
 				s.wantNoWarning()
 			})
 		})

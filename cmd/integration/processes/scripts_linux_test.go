@@ -115,7 +115,7 @@ func (s *scriptSite) ageTokens(account string) {
 	s.Succeeds("account delete --force " + account)
 	records := saved[:strings.LastIndex(saved, `{"sha256"`)]
 	records = regexp.MustCompile(`"created":\d{13}`).ReplaceAllString(records, `"created":1600000000000`)
-	s.Input(fmt.Sprintf("%s{\"sha256\":\"%x\"}\n", records, sha256.Sum256([]byte(records)))).Succeeds("backup restore - --bring-back")
+	s.Input(fmt.Sprintf("%s{\"sha256\":\"%x\"}\n", records, sha256.Sum256([]byte(records)))).Succeeds("backup restore - --yes --bring-back")
 }
 
 func TestTheNightlyCleanupPassesOnlyWhenItsTokensAreRevoked(t *testing.T) {

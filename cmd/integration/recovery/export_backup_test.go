@@ -56,7 +56,6 @@ func TestTheBackupsOfEveryReleaseExportWhatARestoredClusterDoes(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) {
 				o := commandtest.NewOperator(t)
 				o.Must("backup", "restore", file)
-				o.Terminal = o.With("JETON_PASSWORD=golden-elastic")
 				commandtest.Jeton(t, nil, "", "export", "--from-backup", file).Expect(t, exit.OK, o.Must("export"), "keep only")
 			})
 		})

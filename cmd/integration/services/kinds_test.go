@@ -293,10 +293,10 @@ func (s subject) survivesARestore() {
 	s.delete("", http.StatusOK)
 
 	if s.kind != resource.Accounts { // an account returns, without its credentials
-		s.admin.Must("backup", "restore", file)
+		s.admin.Must("backup", "restore", "--yes", file)
 		s.expectETag("after a restore, which undoes no deletion", "")
 	}
-	s.admin.Must("backup", "restore", file, "--bring-back")
+	s.admin.Must("backup", "restore", "--yes", file, "--bring-back")
 	s.expectETag("after it was brought back", saved)
 }
 

@@ -104,7 +104,7 @@ func TestOneRootIsReplacedAndNoRestoreBringsItBack(t *testing.T) {
 			t.Error("the rotation must change the root of shop/orders, and no other root")
 		}
 		w.Succeeds("service delete shop/orders")
-		w.Must("backup", "restore", backup, "--bring-back")
+		w.Must("backup", "restore", "--yes", backup, "--bring-back")
 		if root("shop/orders") != replaced {
 			t.Error("the restore has changed the root")
 		}

@@ -88,7 +88,7 @@ func TestALiveServiceIsObservedAndThenProtected(t *testing.T) {
 		w.Prints(w.Do("backup inspect", file), exit.OK, "services 1")
 		w.Prints(w.Do("backup inspect -o json", file), exit.OK, `"services": 1`)
 		w.Must("service", "delete", "shop/orders")
-		w.Prints(w.Do("backup restore --bring-back", file), exit.OK, "service restored 1 shop/orders")
+		w.Prints(w.Do("backup restore --yes --bring-back", file), exit.OK, "service restored 1 shop/orders")
 	})
 }
 

@@ -21,7 +21,7 @@ var personEndings = map[string]ending{
 		h, backup := s.person(), story.SavedBackup(s.t, s.node())
 		return h, func() {
 			s.change(http.MethodPut, personPath(h)+"/_disable", "")
-			s.change(http.MethodPost, story.RestorePath+"?bring_back=true", backup)
+			s.change(http.MethodPost, story.RestorePath+"?bring_back=true", backup, story.Confirmed)
 		}
 	},
 	"logged out": onPerson(func(s *stage, h held) {
@@ -61,7 +61,7 @@ var personTokenEndings = map[string]ending{
 	"dropped by a restore": func(s *stage) (held, func()) {
 		session := s.onCall()
 		backup := story.SavedBackup(s.t, s.node())
-		return s.personToken(session), func() { s.change(http.MethodPost, story.RestorePath, backup) }
+		return s.personToken(session), func() { s.change(http.MethodPost, story.RestorePath, backup, story.Confirmed) }
 	},
 }
 

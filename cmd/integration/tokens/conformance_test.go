@@ -93,7 +93,7 @@ var endings = map[string]map[string]ending{
 		},
 		"dropped by a restore": func(s *stage) (held, func()) {
 			backup := story.SavedBackup(s.t, s.node())
-			return s.serviceToken(""), func() { s.change(http.MethodPost, story.RestorePath, backup) }
+			return s.serviceToken(""), func() { s.change(http.MethodPost, story.RestorePath, backup, story.Confirmed) }
 		},
 	},
 	"importedKeyCredential": importedKeyEndings,

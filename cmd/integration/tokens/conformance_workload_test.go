@@ -52,7 +52,7 @@ var jwtEndings = map[string]ending{
 	"dropped by a restore": func(s *stage) (held, func()) {
 		backup := story.SavedBackup(s.t, s.node())
 		issuer := s.workload(false)
-		return s.jwt(issuer, issuer.GitHub(clusterAudience)), func() { s.change(http.MethodPost, story.RestorePath, backup) }
+		return s.jwt(issuer, issuer.GitHub(clusterAudience)), func() { s.change(http.MethodPost, story.RestorePath, backup, story.Confirmed) }
 	},
 }
 
@@ -71,7 +71,7 @@ var trustEndings = map[string]ending{
 		backup := story.SavedBackup(s.t, s.node())
 		return h, func() {
 			s.change(http.MethodDelete, s.trustPath(), "")
-			s.change(http.MethodPost, story.RestorePath, backup)
+			s.change(http.MethodPost, story.RestorePath, backup, story.Confirmed)
 		}
 	},
 }
