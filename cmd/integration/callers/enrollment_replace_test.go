@@ -117,7 +117,7 @@ func TestACommandAtARestoredCopyDoesNotMoveTheDirectory(t *testing.T) {
 		production, drill := loneSite(t), loneSite(t)
 		dir, backup := production.enroll("shop/web/a"), filepath.Join(t.TempDir(), "backup")
 		production.admin.Succeeds("jeton backup save " + backup)
-		drill.admin.Succeeds("jeton backup restore " + backup)
+		drill.admin.Succeeds("jeton backup restore --yes " + backup)
 		drill.machine("").Succeeds("jeton token renew --identity " + dir + " --url " + drill.cluster.Nodes[0].URL() + " --cacert " + drill.caFile)
 		production.wantURLs(dir, production.cluster.Nodes[0].URL())
 	})

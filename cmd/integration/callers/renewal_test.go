@@ -296,7 +296,7 @@ func TestARestoredTokenRenewsWithinTheLongestLifetime(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "token")
 		w.admin(t).Must("token", "create", "shop/web/t", "--expires", "30d", "--renewable", "--output-file", path)
 		other := newWorld(t, 1)
-		story.Must(t, other.node, http.MethodPost, story.RestorePath, story.SavedBackup(t, w.node))
+		story.Must(t, other.node, http.MethodPost, story.RestorePath, story.SavedBackup(t, w.node), story.Confirmed)
 		dueInDays := func(w world) float64 {
 			millis, _ := story.Must(t, w.node, http.MethodGet, renewalPath, "", nodetest.Bearer(valueIn(t, path))).JSON(t)["due_in_millis"].(float64)
 			return (time.Duration(millis) * time.Millisecond).Round(time.Hour).Hours() / 24
