@@ -91,6 +91,8 @@ func TestOnlySearchesOfARemovedNodesMembershipAreIncomplete(t *testing.T) {
 		want(false, "until", joined.Add(time.Minute))
 		want(false, "since", removed)
 		want(true, "since", removed.Add(2*time.Minute))
+		first.Exits(exit.Failed, "audit --token-name leaked", "node1 was removed")
+		first.Succeeds("audit --token-name leaked --since 5m")
 	})
 }
 
