@@ -24,7 +24,7 @@ func treeSizes(s *State) map[string]int {
 }
 
 // notInBackups are the trees that belong to one cluster.
-var notInBackups = []string{"members", "removed", "joinTokens", "replicas", "calls", "callBatches", "restoredServices", "tallies", "guarded", "enrollments", "repairs", "rootSalts"}
+var notInBackups = []string{"members", "removed", "joinTokens", "replicas", "calls", "callBatches", "restoredServices", "tallies", "guarded", "enrollments", "repairs", "tenures", "rootSalts"}
 
 func wantTrees(t *testing.T, when string, got, expected *State, except ...string) {
 	t.Helper()

@@ -63,6 +63,7 @@ func TestEveryFieldOfAStateIsInItsSnapshot(t *testing.T) {
 		"guarded":          func(s *State) { s.guarded = nil },
 		"enrollments":      func(s *State) { s.enrollments = nil },
 		"repairs":          func(s *State) { s.repairs = nil },
+		"tenures":          func(s *State) { s.tenures = nil },
 		"rootSecret":       func(s *State) { s.rootSecret = nil },
 		"rootSalts":        func(s *State) { s.rootSalts = nil },
 		"budget":           func(s *State) { s.budget = budgetSetting{} },
