@@ -24,7 +24,8 @@
 //   - Authentication: authenticate.go, presentation.go, kinds.go, identity.go, directory.go.
 //   - One file for each kind of credential: credential.go, credential_*.go.
 //   - Authorization, also of teams within their budgets: authorize.go, delegation.go, budgets.go.
-//   - Reading a current state, and changing it: propose.go, logspace.go, growth.go, fresh.go, condition.go.
+//   - Reading a current state, and changing it: propose.go, logspace.go, growth.go, fresh.go, condition.go,
+//     restorereview.go.
 //   - The audit log, and the causes of refusals: audit.go, auditsearch.go, cause.go.
 //
 // These manage callers and their credentials:

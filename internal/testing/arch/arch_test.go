@@ -271,7 +271,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "admin/backup",
-		ours:    []string{"fsm", "internal/system/localfile"},
+		ours:    []string{"fsm", "internal/clustersettings", "internal/system/localfile"},
 		foreign: []string{"filippo.io/age", "golang.org/x/crypto"},
 	},
 	{

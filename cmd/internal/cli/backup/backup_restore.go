@@ -119,6 +119,8 @@ func nameNotRestored(p *cli.Program, r jetonclient.Restore) {
 			say("These settings are not taken from the backup, and the node's log says why: %s", names)
 		case l.Kind == "setting" && l.What == "stays_as_is":
 			p.Notef("The backup has auth.consistency=available, which weakens revocations. To use it here, run 'jeton settings set auth.consistency=available'.")
+		case l.Kind == "application_privilege" && l.What == "not_restored":
+			say("Not restored, because both more and fewer actions can admit more callers; define these application privileges again by hand: %s", names)
 		case l.What == "not_restored":
 			say("Not restored, because the backup's version may admit what the present one refuses: %s %s", kindText(l), names)
 			kept = true

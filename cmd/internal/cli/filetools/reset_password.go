@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
-	"jeton/security"
 	"jeton/security/token"
 )
 
@@ -134,7 +133,7 @@ func resetAsHelper(ctx context.Context, p *cli.Program, c *cli.Client, o resetOp
 
 // enableReserved enables elastic, who may be the last administrator. Any other user was disabled to keep somebody out.
 func enableReserved(ctx context.Context, c *cli.Client, name string) error {
-	if name != security.ReservedUser {
+	if name != "elastic" {
 		return nil
 	}
 	user, err := c.API.User(ctx, name)
