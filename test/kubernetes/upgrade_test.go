@@ -122,12 +122,18 @@ func TestTheChartUpgradesThatOfTheLatestRelease(t *testing.T) {
 		_, err := try("", "helm", "--namespace", r.name, "upgrade", "jeton", "packaging/helm/jeton", reuse)
 		testkit.WantError(t, err, "set backup.existingSecret=jeton")
 	}
-	r.upgrade("--set", "image.tag=current,backup.existingSecret=jeton")
+	r.upgrade("--set", "image.tag=current,backup.existingSecret=jeton,maxFeatureLevel=17")
 	r.awaitNodes(3)
-	tr.stop()
 	if r.get("secret/jeton", ".data") != secrets || r.ca() != ca {
 		t.Error("the upgrade has changed the Secret or the CA")
 	}
 	run(t, backup, r.inPod("jeton-0", "backup", "restore", "-", "--passphrase-file", passphraseFile, "--bring-back", "--dry-run")...)
 	r.awaitOwnerOfCA("jeton-0")
+
+	r.helm("rollback", "jeton", "2")
+	r.awaitNodes(3)
+	tr.stop()
+	if r.ca() != ca {
+		t.Error("the rollback has changed the CA")
+	}
 }
