@@ -1,6 +1,9 @@
 package fsm
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // maxLineage bounds the clusters from which a state may descend. If one were forgotten, its
 // backups would count as foreign, and revoked credentials would return.
@@ -28,7 +31,7 @@ func (c *CommitRestore) plan(s *State) (*State, Code) {
 	}
 	p := planner{
 		CommitRestore: c, present: s, backup: st.records,
-		asBackup: !known || c.BringBack, report: report{foreign: !known},
+		asBackup: !known || c.BringBack, report: report{foreign: !known, reserves: c.Review != nil},
 	}
 	after := *s
 	after.stage = nil
@@ -360,10 +363,15 @@ const (
 	maxListedBytes = 1 << 20
 )
 
+// listedPercent is how full a report may be for a token to be named in it. Nobody looks for an OAuth token's name.
+var listedPercent = map[string]int{KindServiceToken: 80, KindOAuthToken: 10}
+
 // report gathers the listings of a Restored.
 type report struct {
 	// foreign: everything in the backup is new here, so its names are not listed.
-	foreign  bool
+	foreign bool
+	// reserves: tokens leave room for the names of the records that follow them, on which a person may have to act.
+	reserves bool
 	listings []Listing
 	names    int
 	bytes    int
@@ -372,7 +380,11 @@ type report struct {
 func (r *report) add(kind, what, name string) {
 	l := r.listing(kind, what)
 	l.Total++
-	if r.foreign && what == Returned || r.names >= maxListed || r.bytes+len(name) > maxListedBytes {
+	percent := 100
+	if r.reserves {
+		percent = cmp.Or(listedPercent[kind], percent)
+	}
+	if (r.foreign && what == Returned) || r.names >= maxListed*percent/100 || r.bytes+len(name) > maxListedBytes*percent/100 {
 		return
 	}
 	l.Names = append(l.Names, name)

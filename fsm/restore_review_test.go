@@ -87,6 +87,16 @@ func TestOnlyAnOldBackupLeavesAKindAlone(t *testing.T) {
 	}
 }
 
+func TestManyTokensLeaveRoomForTheNamesOfOtherRecords(t *testing.T) {
+	r := report{reserves: true}
+	for range maxListed {
+		r.add(KindServiceToken, Dropped, "shop/web/t")
+		r.add(KindOAuthToken, Dropped, "native/ann/1")
+	}
+	r.add(KindRole, NotRestored, "admin")
+	want(t, "the role's name", fmt.Sprint(r.listing(KindRole, NotRestored).Names), "[admin]")
+}
+
 func TestTheMostDecisionsFitIntoAnEntry(t *testing.T) {
 	commit := *goldenReviewedRestore
 	commit.Review = &RestoreReview{Take: slices.Repeat([]string{etag()}, MaxDecisions)}

@@ -84,7 +84,9 @@ func TestARestoreUnderTrafficRevokesAndKeepsWhatItReports(t *testing.T) {
 
 		traffic := using(t, c, map[string]nodetest.Option{"kept": kept, "turned": newSecret, "late": late})
 		var a nodetest.Answer
-		traffic.revoking("late", func() { a = story.Must(t, second, http.MethodPost, story.RestorePath+"?id=r1", backup, story.Confirmed) })
+		traffic.revoking("late", func() {
+			a = story.Must(t, second, http.MethodPost, story.RestorePath+"?id=r1", backup, story.Confirmed)
+		})
 		atEveryNode(t, c, "made after the backup", late, http.StatusUnauthorized)
 		atEveryNode(t, c, "a user made after the backup", lateUser, http.StatusUnauthorized)
 		atEveryNode(t, c, "deleted since", deleted, http.StatusUnauthorized)

@@ -202,7 +202,9 @@ func TestTheExpiryOfAnAccessTokenClosesNoStreamButEachRevocationStillDoes(t *tes
 						story.Must(t, n, http.MethodDelete, story.OAuth, `{"username":"`+account+`"}`)
 					},
 					func(account, _ string) { story.Must(t, n, http.MethodDelete, tokenPathOf(account, "t"), "") },
-					func(_, _ string) { story.Must(t, n, http.MethodPost, story.BackupPath+"/_restore", backup, story.Confirmed) },
+					func(_, _ string) {
+						story.Must(t, n, http.MethodPost, story.BackupPath+"/_restore", backup, story.Confirmed)
+					},
 				}
 				var values []string
 				var streams []guardtest.Stream
