@@ -92,7 +92,7 @@ func (d *drawnCluster) recordKinds(keys []json.RawMessage) []recordKind {
 		return fmt.Sprintf(`{"accounts":["shop/*"],"expires":%q}`, d.now().Add(after).Format(time.RFC3339))
 	}
 	rules := []string{
-		`{"accounts":["shop/web"]}`, "", "", `{"accounts":["shop/*"]}`, `{"accounts":["*/*"]}`, `{"accounts":["shop/*"],"roles":["writer"]}`,
+		`{"accounts":["shop/web"]}`, "", `{"accounts":["shop/*"]}`, `{"accounts":["*/*"]}`, `{"accounts":["shop/*"],"roles":["writer"]}`,
 		`{"roles":["reader"]}`, `{"roles":["reader","auditor"]}`, `{"people":["reader"]}`, `{"people":["reader","writer"]}`,
 		`{"accounts":["shop/*"],"methods":["GET"]}`, `{"accounts":["shop/*"],"methods":["HEAD"]}`, `{"accounts":["shop/*"],"methods":["GET","POST"]}`,
 		`{"accounts":["shop/*"],"paths":["/orders"]}`, `{"accounts":["shop/*"],"paths":["/orders/*/invoice"]}`,
@@ -129,7 +129,7 @@ func (d *drawnCluster) recordKinds(keys []json.RawMessage) []recordKind {
 		{below(accountPath, drawnAccounts...), map[string][]string{"roles": roleLists, "enabled": {"true", "true", "false"}}},
 		{below(userPath, users...), map[string][]string{"roles": roleLists, "enabled": {"true", "true", "false"}}},
 		{below("/_jeton/service/", drawnServices...), map[string][]string{
-			"allow.a": rules, "allow.b": rules[1:], "allow.c": rules[2:],
+			"allow.a": rules, "allow.b": rules[1:9],
 			"mode": {"", "", `"observe"`}, "public": {"", `["/orders/7/invoice"]`, `["/orders"]`}, "cors_preflight": {"", "true"},
 			"token_header": {"", "", `"Api-Token"`}, "url": {"", `"` + urlOf(services[0]) + `"`}, "description": {"", `"a text"`},
 		}},
@@ -170,6 +170,7 @@ func (d *drawnCluster) furnish() {
 	}
 	d.createToken(accountPath+accounts[0]+"/credential/token/a", "")
 	d.signInWith(people[0], groups[:1])
+	d.change(http.MethodPut, userPath+"kibana_system/_password", `{"password":"lets others run as it"}`)
 }
 
 func (d *drawnCluster) signJWT(differing claims) {

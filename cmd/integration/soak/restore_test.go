@@ -38,21 +38,31 @@ func TestARestoreAdmitsNoMore(t *testing.T) {
 	}
 }
 
-func playRestore(t *testing.T, plan []move) *run {
+// newDrawnCluster starts a furnished cluster, whose node the caller must stop.
+func newDrawnCluster(t *testing.T) *drawnCluster {
 	d := &drawnCluster{calendar: newCalendar(t), bodies: map[string]fields{}, groups: map[string][]string{}, claims: map[*credential]claims{}}
-	defer func() { d.node.Load().stop() }()
 	d.drawn = d
 	d.furnish()
 	d.save()
 	d.story = nil
+	return d
+}
+
+func playRestore(t *testing.T, plan []move) *run {
+	d := newDrawnCluster(t)
+	defer d.node.Load().stop()
 	for _, m := range plan {
 		d.random = rand.New(rand.NewPCG(m.seed, 0))
 		m.do(d.run)
 	}
-
 	before := d.admitted()
 	maps.Copy(before, d.admittedByChoice())
 	d.restore(d.saved[len(d.saved)-1], false)
+	d.checkAdmitsOnly(before)
+	return d.run
+}
+
+func (d *drawnCluster) checkAdmitsOnly(before map[admittedRequest]bool) {
 	after := d.admitted()
 	if len(after) < fewAdmitted {
 		d.fail("available: the restored cluster admits only %d requests, so the run shows too little", len(after))
@@ -61,7 +71,6 @@ func playRestore(t *testing.T, plan []move) *run {
 	if gained := slices.SortedFunc(maps.Keys(after), admittedRequest.compare); len(gained) > 0 {
 		d.fail("safe: the restore admits %d requests that were refused, such as:\n%s", len(gained), lines(gained[:min(len(gained), 8)]))
 	}
-	return d.run
 }
 
 // fewAdmitted is far less than the administrator alone is admitted to.
@@ -106,4 +115,56 @@ func TestARestoreTakesNoActionsFromAPrivilege(t *testing.T) {
 	}
 	save := step{do: withRecords((*drawnCluster).save)}
 	play(t, playRestore, inTurn([]step{define(`["data:read"]`), save, define(`["data:read","data:write"]`)}, 1)).report(t, "")
+}
+
+// TestARestoreAdmitsNoMoreWithAnyTwoVersions tries each pair of choices for each field. In a drawn cluster, two
+// versions rarely differ in one field alone, and other records often admit the same requests.
+func TestARestoreAdmitsNoMoreWithAnyTwoVersions(t *testing.T) {
+	testkit.OnlyIn(t, testkit.Slow)
+	var kinds []recordKind
+	play(t, playRestore, inTurn([]step{{do: withRecords(func(d *drawnCluster) { kinds = d.kinds })}}, 1))
+	for i, kind := range kinds {
+		for key := range kind.choices {
+			t.Run(kind.paths[0]+"/"+key, func(t *testing.T) {
+				t.Parallel()
+				testkit.Virtual(t, func(t *testing.T) {
+					d := newDrawnCluster(t)
+					defer d.node.Load().stop()
+					d.restoreEachPair(d.kinds[i], key)
+					d.report(t, "")
+				})
+			})
+		}
+	}
+}
+
+func (d *drawnCluster) restoreEachPair(kind recordKind, key string) {
+	path, choices := kind.paths[0], slices.Compact(slices.Clone(kind.choices[key]))
+	for _, other := range kind.paths[1:] {
+		d.request(administrator, http.MethodDelete, other, "")
+	}
+	choose := func(choice string) {
+		body := kind.first()
+		if body[key] = choice; !d.put(path, body).ok { // no change makes a rule permanent
+			d.change(http.MethodDelete, path, "")
+			d.put(path, body)
+		}
+	}
+	record := func() string { return d.request(administrator, http.MethodGet, path, "").out }
+	d.saved = nil
+	for _, choice := range choices {
+		choose(choice)
+		d.save()
+	}
+	for _, choice := range choices {
+		choose(choice)
+		before := d.admitted()
+		for _, backup := range d.saved {
+			present := record()
+			if d.restore(backup, false); record() != present {
+				d.checkAdmitsOnly(before)
+				choose(choice)
+			}
+		}
+	}
 }
