@@ -80,7 +80,7 @@ func (t *traffic) restore(b saved, at ...*process) history.Outcome {
 	id := fmt.Sprintf("restore%d", t.keys.Add(1))
 	outcome := history.CannotKnow
 	for range 20 {
-		r := request{node: at[rand.IntN(len(at))], method: http.MethodPost, path: "/_jeton/backup/_restore?id=" + id, raw: b.data}
+		r := request{node: at[rand.IntN(len(at))], method: http.MethodPost, path: "/_jeton/backup/_restore?id=" + id, raw: b.data, confirmed: true}
 		a := r.send(context.Background())
 		now := t.outcomeOf(r, a)
 		if now == history.OK {
@@ -99,8 +99,8 @@ func (t *traffic) restore(b saved, at ...*process) history.Outcome {
 }
 
 // inBackups says what a backup holds of each kind: a service token with all its secrets, a user
-// with the password, each pair of OAuth tokens. What a role allows a user to do is as in the
-// backup.
+// with the password, each pair of OAuth tokens. A user keeps a permission only if the backup
+// has it too.
 var inBackups = history.Records{
 	Of: func(op history.Op) string {
 		if op.Scope != "" {
@@ -109,5 +109,4 @@ var inBackups = history.Records{
 		user, _, _ := strings.Cut(op.Key, ":")
 		return cmp.Or(user, op.Name)
 	},
-	Returns: func(op history.Op) bool { return strings.HasSuffix(op.Key, mayDo) },
 }

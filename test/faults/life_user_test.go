@@ -109,9 +109,6 @@ func newUser(c credential, roles ...string) map[string]any {
 	return map[string]any{"password": c.password, "roles": append([]string{}, roles...)}
 }
 
-// mayDo ends the key of what a role allows its user to do.
-const mayDo = " may"
-
 // roleLife creates a role with a privilege, removes the privilege and adds it again, and removes
 // the role from its user. In the history, the user's permission is what is created and revoked.
 func (t *traffic) roleLife(client string, n int) {
@@ -119,15 +116,16 @@ func (t *traffic) roleLife(client string, n int) {
 	role, user := "/_security/role/"+name, "/_security/user/"+name
 	who := t.login(name, "first-password")
 	may := who
-	may.Key, may.action = name+mayDo, "/_security/service"
+	may.Key, may.action = name+" may", "/_security/service"
+	// Of any two versions, one includes the other, so a restore always leaves the narrower version.
 	grants := func(privileges ...string) map[string]any {
-		return map[string]any{"cluster": append([]string{}, privileges...)}
+		return map[string]any{"cluster": append([]string{"monitor"}, privileges...)}
 	}
 	t.live(client,
 		step{put(role, grants()), nil, nil},
 		step{put(user, newUser(who, name)), []credential{who}, nil},
 		step{put(role, grants("manage_service_account")), []credential{may}, nil},
-		step{put(role, grants("monitor")), nil, []credential{may}},
+		step{put(role, grants()), nil, []credential{may}},
 		step{put(role, grants("manage_security")), []credential{may}, nil},
 		step{put(user, newUser(who)), []credential{who}, []credential{may}}, // and the same password again
 		step{request{method: http.MethodDelete, path: role}, nil, nil},

@@ -26,6 +26,7 @@ type request struct {
 	body           any
 	raw            []byte // in place of body
 	contentType    string // of raw
+	confirmed      bool   // of a restore
 	bearer         string
 	user, password string
 }
@@ -63,6 +64,9 @@ func (r request) send(ctx context.Context) answer {
 		req.Header.Set("Content-Type", "application/json")
 	} else if r.contentType != "" {
 		req.Header.Set("Content-Type", r.contentType)
+	}
+	if r.confirmed {
+		req.Header.Set("X-Jeton-Confirm", "true")
 	}
 	switch {
 	case r.bearer != "":

@@ -11,13 +11,10 @@ type Records struct {
 	// Of returns the record that a created secret belongs to. A restore keeps or drops a
 	// record as a whole. A secret that was revoked stays revoked if its record is kept.
 	Of func(create Op) string
-	// Returns reports whether a restore brings a secret back although it was revoked after
-	// the backup.
-	Returns func(create Op) bool
 }
 
-// Restored returns the operations, and adds the effects of each restore as deletes and
-// creates with the restore's interval and client. A restore keeps the records that are in
+// Restored returns the operations, and adds the effects of each restore as deletes
+// with the restore's interval and client. A restore keeps the records that are in
 // the backup and drops the others. If the history does not show whether a record is in the
 // backup, both are possible.
 func Restored(ops []Op, rec Records) []Op {
@@ -85,10 +82,6 @@ func (b *backup) restored(r Op) []Op {
 			effect.Scope, effect.Name, effect.Key = op.Scope, op.Name, op.Key
 			if drop, ok := b.drop(effect); ok && !in {
 				effects = append(effects, drop)
-			}
-			if !out && b.Returns(op) {
-				effect.Kind = Create
-				effects = append(effects, effect)
 			}
 		}
 	}

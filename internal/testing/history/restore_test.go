@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// asRecords: a name with a scope is one record, "user:password" belongs to user, "… may" returns
-// with its record, and every other secret is a separate record.
+// asRecords: a name with a scope is one record, "user:password" belongs to user,
+// and every other secret is a separate record.
 var asRecords = Records{
 	Of: func(op Op) string {
 		if op.Scope != "" {
@@ -17,7 +17,6 @@ var asRecords = Records{
 		user, _, _ := strings.Cut(op.Key, ":")
 		return cmp.Or(user, op.Name)
 	},
-	Returns: func(op Op) bool { return strings.HasSuffix(op.Key, " may") },
 }
 
 // A restore drops what was created after the backup, and keeps the rest. If it is not known whether
@@ -52,7 +51,7 @@ func TestARestoreIsADeleteOfWhatItDrops(t *testing.T) {
 		"a list shows what is dropped":  {"list", []Op{at(Create, 31, 32, "a", "k", OK), {Kind: List, Scope: "tokens", Seen: []string{"a"}, Start: 80, End: 81, Outcome: OK}}},
 		"a new password of a user":      {"creation", []Op{at(Create, 1, 2, "", "jo:1", OK), at(Delete, 40, 41, "", "jo:1", OK), at(Create, 40, 41, "", "jo:2", OK), asked("", "jo:2", Refused)}},
 		"a new user":                    {"revocation", []Op{at(Create, 31, 32, "", "jo:1", OK), asked("", "jo:1", OK)}},
-		"a right that comes back":       {"", []Op{at(Create, 1, 2, "", "jo may", OK), at(Delete, 40, 41, "", "jo may", OK), asked("", "jo may", OK)}},
+		"a right that comes back":       {"revocation", []Op{at(Create, 1, 2, "", "jo may", OK), at(Delete, 40, 41, "", "jo may", OK), asked("", "jo may", OK)}},
 		"a right that was not there":    {"revocation", []Op{at(Create, 40, 41, "", "jo may", OK), at(Delete, 45, 46, "", "jo may", OK), asked("", "jo may", OK)}},
 		"one pair kept, one dropped":    {"revocation", []Op{at(Create, 1, 2, "pair", "k", OK), at(Create, 40, 41, "pair", "l", OK), asked("pair", "k", OK), asked("pair", "l", OK)}},
 		"a pair with an unknown secret": {"", []Op{at(Create, 1, 2, "pair", "k", OK), at(Create, 40, 41, "pair", "", Unknown), asked("pair", "k", OK)}},
