@@ -112,10 +112,11 @@ func (s *Sealed) ExtraMemory() int64 { return max(0, int64(min(s.Memory, maxMemo
 // deriving lets one key be derived at a time, so that concurrent saves do not take 64 MiB each.
 var deriving sync.Mutex
 
-// beginDerivation waits for other key derivations. The result frees the memory of this one, because an encrypted
-// backup needs three in a row, and the garbage collector would let them add up.
+// beginDerivation waits for other key derivations. Garbage is freed before and after each, because a derivation
+// takes its memory faster than the collector reacts, and an encrypted backup needs three in a row.
 func beginDerivation() (end func()) {
 	deriving.Lock()
+	debug.FreeOSMemory()
 	return func() {
 		debug.FreeOSMemory()
 		deriving.Unlock()
