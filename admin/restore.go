@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"io"
+	"time"
 
 	"jeton/admin/backup"
 	"jeton/cluster/peer"
@@ -104,6 +105,9 @@ func (s *Service) RestoreBackup(ctx context.Context, who security.Identity, r Re
 
 const maxRestoreID = 64
 
+// retryWindow is for how long the retry of a restore still takes the backup's settings.
+const retryWindow = time.Hour
+
 // restoredBefore returns the report of a finished restore, once every member has applied it.
 // It also retries what follows the log entry: the settings and, if the request has a passphrase,
 // the rotation to the backup's CA.
@@ -132,7 +136,8 @@ func (s *Service) restoredBefore(ctx context.Context, who security.Identity, r R
 	if errors.Is(err, errOtherRestore) { // it followed this one, and did not prevent it
 		return RestoreReport{}, &RestoreError{ID: r.ID, Err: peer.ErrOutcomeUnknown}
 	}
-	if err == nil {
+	// Much later, a setting that is unset was reset on purpose.
+	if err == nil && r.BringBack == done.BringBack && s.now().Sub(time.UnixMilli(done.At)) < retryWindow {
 		s.takeSettings(ctx, who, in.ClusterSettings(), &report)
 	}
 	if err == nil && ca != nil {

@@ -39,7 +39,7 @@ func TestATenureLastsFromTheFirstAdmissionToTheRemoval(t *testing.T) {
 	for tenure := range s.EndedTenures() {
 		ended = append(ended, *tenure)
 	}
-	if !slices.Equal(ended, []Tenure{{"id1", "node1", 10, 40}, {"id3", "node2", 0, 60}}) {
+	if !slices.Equal(ended, []Tenure{{"id1", "node1", 10, 40}, {"id3", "node2", 30, 60}}) || s.tenures.Len() != 2 {
 		t.Errorf("%+v", ended)
 	}
 }

@@ -2,6 +2,7 @@ package security
 
 import (
 	"context"
+	"sync"
 
 	"jeton/fsm"
 	"jeton/security/audit"
@@ -15,9 +16,12 @@ type proposalEvent struct {
 	trail   *auditTrail
 	ctx     context.Context // of the request
 	command fsm.Command
+	// forwarded: the member that was asked records the differences, which would cost the leader the work of all members.
+	forwarded bool
 
-	applied  fsm.Code // "" until see is called
-	recorded bool
+	applied    fsm.Code // "" until see is called
+	describing sync.WaitGroup
+	recorded   bool
 }
 
 func (t *auditTrail) eventOf(ctx context.Context, c fsm.Command) *proposalEvent {
@@ -46,14 +50,22 @@ func (e *proposalEvent) watch(state *fsm.Machine, id string) (end func(error)) {
 	}
 }
 
-// see records the event if the command has changed something.
+// see records the event if the command has changed something. The state waits for see, so it describes a record,
+// which can be large, in the background.
 func (e *proposalEvent) see(a fsm.Applied) {
-	e.applied = a.Code
-	e.record(a, false, nil)
+	if e.applied = a.Code; e.forwarded {
+		a.Before = nil
+	}
+	if auditevent.Replaces(e.command) {
+		e.describing.Go(func() { e.record(a, false, nil) })
+	} else {
+		e.record(a, false, nil)
+	}
 }
 
 // finish records a change that see has not seen, or that may have happened. The watch must have stopped.
 func (e *proposalEvent) finish(code fsm.Code, again bool, err error) {
+	e.describing.Wait()
 	if e.applied != "" { // only the wait after the commit can have failed
 		code, err = e.applied, nil
 	}
@@ -89,5 +101,7 @@ func (s *Service) AuditProposal(ctx context.Context, entry []byte) (end func(err
 	if _, repeated := s.state.Outcome(p.ID); broken != nil || repeated {
 		return func(error) {}
 	}
-	return s.audit.eventOf(ctx, p.Command).watch(s.state, p.ID)
+	event := s.audit.eventOf(ctx, p.Command)
+	event.forwarded = true
+	return event.watch(s.state, p.ID)
 }

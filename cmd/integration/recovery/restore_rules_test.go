@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
@@ -249,6 +250,11 @@ func TestANewClusterTakesTheSettingsThatItHasNotSet(t *testing.T) {
 		w.Succeeds("settings set namespace.budget=")
 		w.Succeeds("backup restore --id first "+backup, "namespace.budget")
 		w.Prints(w.Do("settings list"), exit.OK, taken...)
+
+		w.Succeeds("settings set namespace.budget=")
+		time.Sleep(time.Hour)
+		w.Succeeds("backup restore --id first " + backup)
+		w.Prints(w.Do("settings list"), exit.OK, "namespace.budget 64mb")
 
 		old.Succeeds("settings set auth.consistency=")
 		old.Succeeds("backup restore "+backup, "no differences")

@@ -33,7 +33,8 @@ script, or a backup from stdin, then needs --yes.
 A backup of this cluster gives back no access that was taken away since. What was deleted or
 revoked stays so, and users and accounts keep only the roles that they have in both states.
 Any other record takes the backup's version only if that admits no more. If neither version
-is certainly narrower, the record stays, and the command names it and exits with 1.
+is certainly narrower, the record stays, and the command names it and exits with 1. That
+always holds for an application privilege whose actions differ.
 
 A restore into a new cluster, or with --bring-back, returns everything, and so undoes later
 revocations and renewals. It takes the settings that are unset, and with the backup's

@@ -1,0 +1,37 @@
+package security
+
+import (
+	"testing"
+
+	"jeton/internal/testing/testkit"
+	"jeton/security/audit"
+)
+
+// slowAuditor takes as long to record a change as wait does.
+type slowAuditor struct {
+	Auditor
+	wait func()
+}
+
+func (a slowAuditor) Record(e audit.Event) {
+	if e.Kind == audit.SecurityConfigChange {
+		a.wait()
+	}
+	a.Auditor.Record(e)
+}
+
+// Comparing two versions of a team's largest service takes a tenth of a second, for which no revocation may wait.
+func TestDescribingAChangeDoesNotHoldUpTheState(t *testing.T) {
+	n := oneNode(t)
+	n.Audited.Recorded()
+	n.audit.auditor = slowAuditor{n.audit.auditor, func() {
+		testkit.Eventually(t, "the role in the state", func() bool {
+			_, applied := n.state.Current().Role("reader")
+			return applied
+		})
+	}}
+	n.role("reader", "monitor")
+	if events := n.Audited.Recorded(); len(events) != 1 {
+		t.Errorf("the proposal has ended with the events %q, want one", events)
+	}
+}
