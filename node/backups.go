@@ -51,6 +51,7 @@ type backupStats struct {
 	size     int64         // of the newest one, in bytes; 0: not known since the start
 	took     time.Duration // likewise
 	noRoom   bool          // the latest attempt would have taken the disk's reserve
+	failing  int           // how many of the latest attempts have failed
 }
 
 func (b *backups) read() backupStats {
@@ -59,9 +60,12 @@ func (b *backups) read() backupStats {
 	return b.stats
 }
 
-// warning reports that scheduled backups fail for lack of space.
+// warning reports that scheduled backups fail. A single failure may come from an election.
 func (b *backups) warning() problem.Problem {
-	if !b.read().noRoom {
+	switch stats := b.read(); {
+	case !stats.noRoom && stats.failing >= 2:
+		return problem.BackupsFail.At(b.n.Name(), "scheduled backups fail at "+b.n.Name(), "look for the cause in that node's log")
+	case !stats.noRoom:
 		return problem.Problem{}
 	}
 	return problem.BackupsFail.At(b.n.Name(), "scheduled backups fail at "+b.n.Name()+": another backup would leave too little room on the disk of path.data",
@@ -101,8 +105,10 @@ func (b *backups) one(ctx context.Context) bool {
 	_, b.stats.noRoom = errors.AsType[*diskspace.Error](err)
 	if err == nil && sizeErr == nil {
 		b.stats.last, b.stats.size, b.stats.took = began, size, time.Since(began)
+		b.stats.failing = 0
 	} else {
 		b.stats.failures++
+		b.stats.failing++
 	}
 	b.mu.Unlock()
 	if errors.Is(err, localfile.ErrNotDurable) { // without pruning, an attempt every minute would fill the disk

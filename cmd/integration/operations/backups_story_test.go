@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"jeton/admin/backup"
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
@@ -112,6 +113,8 @@ func TestABackupThatCannotBeWrittenIsCountedAndTriedAgain(t *testing.T) {
 			}
 			return nil
 		})
+		operator := commandtest.OperatorAt(t, n)
+		testkit.Eventually(t, "the finding", func() bool { return strings.Contains(operator.Status(), "scheduled backups fail") })
 		if err := os.Remove(dir); err != nil {
 			t.Fatal(err)
 		}

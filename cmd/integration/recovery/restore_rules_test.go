@@ -70,6 +70,16 @@ func TestARestoreThatReplacesOnlyTheCAAsksToo(t *testing.T) {
 	})
 }
 
+func TestNoBackupReplacesItsPassphrase(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w, passphrase := commandtest.NewOperator(t), testkit.TempFile(t, "a long enough passphrase\n")
+		onto := " " + passphrase + " --force --passphrase-file " + passphrase
+		w.Exits(exit.Usage, "backup save"+onto, "is the passphrase file")
+		w.Exits(exit.Usage, "backup decrypt "+saved(w, "--passphrase-file", passphrase)+onto, "is the passphrase file")
+	})
+}
+
 func TestARestoreGivesBackNoRole(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -85,7 +95,7 @@ func TestARestoreGivesBackNoRole(t *testing.T) {
 		w.Succeeds("role delete old")
 		w.Succeeds("account delete shop/gone")
 		w.Prints(w.Do("backup restore --yes "+backup), exit.OK, "user keeps its later change 1 ann", "service account loses later access 1 shop/web",
-			"service account stays revoked 1 shop/gone", "role stays revoked 1 old", "export --from-backup")
+			"service account stays deleted 1 shop/gone", "role stays deleted 1 old", "export --from-backup")
 		testkit.WantIn(t, get(w, "/_security/user/ann"), `"roles":["staff"]`)
 		testkit.WantIn(t, get(w, "/_security/service/shop/web"), `"roles":["reader"]`)
 		w.Exits(exit.Failed, "role show old")

@@ -120,3 +120,10 @@ func CheckParentDir(path string) error {
 	}
 	return nil // writing the file finds any other problem
 }
+
+// SameFile reports whether both paths lead to the same existing file.
+func SameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}

@@ -33,6 +33,9 @@ func restoredIn(report *fsm.Restored) (r audit.Restored) {
 		if !changed || l.Kind == fsm.KindOAuthToken { // the id of an OAuth token is part of its text
 			continue
 		}
+		if l.Kind == fsm.KindSetting { // it was unset
+			verb = "took over"
+		}
 		if l.Names != nil {
 			r.Records = append(r.Records, audit.RestoredRecords{Kind: l.Kind, Change: verb, Names: l.Names})
 		}

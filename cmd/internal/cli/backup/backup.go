@@ -110,7 +110,7 @@ backup is not kept.`,
 		if args[0] == "-" && flag.passphraseFile != "" && cli.IsTerminal(p.Stdout) {
 			return cli.UsageErrorf("stdout is a terminal, which would corrupt an encrypted backup: name a file, or redirect stdout; in a container, run the command without a TTY")
 		}
-		return cli.CheckParentDir(args[0])
+		return flag.checkOutput(args[0])
 	}
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		passphrase, err := flag.read(p)

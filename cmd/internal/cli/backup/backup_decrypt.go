@@ -27,7 +27,7 @@ stays encrypted in it, with the same passphrase.`,
 	force := cmd.Flags().Bool("force", false, "replace PATH if it exists")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		from, to := args[0], args[1]
-		if err := cli.CheckParentDir(to); err != nil {
+		if err := flag.checkOutput(to); err != nil {
 			return err
 		}
 		in, err := openChecked(p, from, &flag)

@@ -29,6 +29,14 @@ func (f *passphraseFlag) read(p *cli.Program) (_ string, err error) {
 	return f.passphrase, err
 }
 
+// checkOutput refuses a path that cannot be written, or that has the passphrase.
+func (f *passphraseFlag) checkOutput(path string) error {
+	if cli.SameFile(path, f.passphraseFile) {
+		return cli.UsageErrorf("%s is the passphrase file, and nothing was written: name a different file", cli.Visible(path))
+	}
+	return cli.CheckParentDir(path)
+}
+
 // keyPassphrase returns the passphrase of the CA's key in a backup that passphrase has decrypted.
 func keyPassphrase(passphrase string, of *bufio.Reader) jetonclient.Secret {
 	if ca, err := peekCA(of); err == nil && ca.Key == nil {

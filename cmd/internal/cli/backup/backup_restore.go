@@ -156,6 +156,9 @@ func restoreTable(r jetonclient.Restore) cli.Table {
 		if !known {
 			what = l.What
 		}
+		if l.What == "stays_revoked" && !strings.HasSuffix(l.Kind, "_token") {
+			what = "stays deleted"
+		}
 		names := strings.Join(l.Names[:min(len(l.Names), maxShown)], " ")
 		if l.Total > min(len(l.Names), maxShown) {
 			names += " …"
@@ -218,11 +221,13 @@ func explainRestore(w io.Writer, r jetonclient.Restore) {
 	}
 	fmt.Fprintf(w, "%s: backup of cluster %s, log index %d, made %s (restore ID %s)\n", done, cli.Visible(r.Backup.ClusterName), r.Backup.Index, r.Backup.Made, cli.Visible(r.ID))
 	if r.Foreign {
-		fmt.Fprintf(w, "The backup is from another cluster. Credentials that were revoked there after %s are valid after the restore.\n"+
-			"Compare with that cluster, or rotate them: 'jeton token list' and 'GET /_security/user' list them.\n", r.Backup.Made)
+		fmt.Fprintf(w, "The backup is from another cluster, with the UUID %s. Its records replace all of this cluster's.\n"+
+			"Credentials that were revoked there after %s are valid after the restore.\n", cli.Visible(r.Backup.ClusterUUID), r.Backup.Made)
 	}
-	if r.ElasticPassword == "from_backup" {
+	if r.ElasticPassword == "from_backup" { // only a node of 0.9.0 does that
 		fmt.Fprintln(w, "After the restore, the user elastic has the password of the backup; 'jeton reset-password -u elastic' sets a new one.")
+	} else if r.Foreign {
+		fmt.Fprintln(w, "The user elastic keeps its present password.")
 	}
 	switch r.CA {
 	case "kept":

@@ -119,7 +119,7 @@ func programNotOnPath() string {
 	if err != nil {
 		return ""
 	}
-	if found, err := exec.LookPath("jeton"); err == nil && sameFile(found, program) {
+	if found, err := exec.LookPath("jeton"); err == nil && cli.SameFile(found, program) {
 		return ""
 	}
 	return program
@@ -127,10 +127,4 @@ func programNotOnPath() string {
 
 func isNamedJeton(program string) bool {
 	return strings.TrimSuffix(filepath.Base(program), ".exe") == "jeton"
-}
-
-func sameFile(a, b string) bool {
-	infoA, errA := os.Stat(a)
-	infoB, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }

@@ -148,7 +148,7 @@ func checkUnreadSettings(p *cli.Program, c cli.ConfigFlags, s settings.Settings)
 // ES_PATH_CONF or ES_HOME, because it would accept the users of an Elasticsearch on the same machine.
 func unreadESConfig(p *cli.Program, c cli.ConfigFlags) []string {
 	dir := cmp.Or(p.Getenv("ES_PATH_CONF"), p.ESHomeConfigDir())
-	if !cli.Exists(dir) || p.IsConfigDirNamed(c) || sameFile(dir, p.ConfigDir(c)) {
+	if !cli.Exists(dir) || p.IsConfigDirNamed(c) || cli.SameFile(dir, p.ConfigDir(c)) {
 		return nil
 	}
 	return []string{dir + " from ES_PATH_CONF or ES_HOME is not read, but 'jeton service-tokens' and 'jeton users' may write there: name the node's config directory with --config or JETON_PATH_CONF"}
