@@ -2,11 +2,9 @@ package kubernetes
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
-	"strings"
 	"testing"
 )
 
@@ -26,13 +24,8 @@ func TestPodsThatLoseTheirVolumesFormNoSecondCluster(t *testing.T) {
 		if r.ca() != ca {
 			t.Fatal("a second cluster has overwritten the CA")
 		}
-		log, err := try("", r.command("logs", "jeton-0")...)
-		for line := range strings.Lines(log) {
-			if strings.Contains(line, "patch configmap jeton-ca") && !strings.Contains(line, "jeton-1.jeton-nodes") {
-				return nil
-			}
-		}
-		return errors.Join(err, errors.New(log))
+		// The message lists the unreachable pods in order, so jeton-1 has answered.
+		return prints("--patch 'data: null'`; no answer from jeton-2.", r.command("logs", "jeton-0")...)()
 	})
 
 	r.helm("uninstall", "jeton")
