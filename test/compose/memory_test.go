@@ -25,13 +25,14 @@ type limited struct {
 	override string // the file that sets the limits
 }
 
-func startLimited(t *testing.T, l limits) *limited {
+// startLimited starts the project. overrides are more Compose files.
+func startLimited(t *testing.T, l limits, overrides ...string) *limited {
 	t.Helper()
-	testkit.OnlyIn(t, testkit.Memory)
 	program := needEngine(t)
 	c := &limited{override: filepath.Join(t.TempDir(), "limits.yml")}
 	c.setLimits(t, l)
-	c.cluster = connect(startProject(t, program, "COMPOSE_FILE=docker-compose.yml:"+c.override))
+	files := append([]string{"docker-compose.yml", c.override}, overrides...)
+	c.cluster = connect(startProject(t, program, "COMPOSE_FILE="+strings.Join(files, ":")))
 	c.http.Timeout = 2 * time.Minute
 	c.waitWhole()
 	return c
@@ -171,6 +172,7 @@ func TestAStateOutgrowsItsMemory(t *testing.T) {
 }
 
 func TestTheMemoryForAMillionTokens(t *testing.T) {
+	testkit.OnlyIn(t, testkit.Memory)
 	c := startLimited(t, limits{512, "400MiB"}) // those of docker-compose.yml
 	clients := c.clients()
 	clients.WithTraffic(func() { clients.Add(1_000_000, 64, outgrow.Token) })

@@ -18,7 +18,7 @@ import (
 )
 
 // budget returns the time limit of a whole run, which may begin by compiling the program. It leaves time
-// to remove the project within the 15 minutes of `make compose-test`. Filling a node's memory takes longer.
+// to remove the project within the timeout of `make compose-test`. Filling a node's memory takes longer.
 func budget() time.Duration {
 	if testkit.Memory.Chosen() {
 		return 30 * time.Minute
