@@ -64,6 +64,9 @@ func (s *Service) SaveLocalBackup(ctx context.Context, passphrase token.Secret) 
 	}
 	b := backup.Backup{State: state, Made: s.now().UnixMilli(), Version: s.stats().Version}
 	if passphrase.Reveal() != "" {
+		if reading := s.memory.Read(state.Size()); !reading.CanDeriveKey() {
+			return backup.Backup{}, reading.Refusal("save the backup without a passphrase, and encrypt it with `age -p`")
+		}
 		ca := state.CA()
 		b.Key, err = backup.Seal(passphrase.Reveal(), ca.Certificate, ca.Key.Reveal())
 		if err != nil {

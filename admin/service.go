@@ -47,6 +47,8 @@ type Config struct {
 	TempDir string
 	// Disk keeps that buffer from filling the disk; nil: there is always room.
 	Disk *diskspace.Reserve
+	// Memory keeps a backup's passphrase from stalling a small node; nil: there is always room.
+	Memory *memory.Watch
 	// RequestTimeout is this node's request.timeout; with 0, no lease is refused.
 	RequestTimeout time.Duration
 	// MaxLevel is the highest feature level to which this node lets the cluster rise; 0 is the level of State.
@@ -71,6 +73,7 @@ type Service struct {
 	logger       *slog.Logger
 	tempDir      string
 	disk         *diskspace.Reserve
+	memory       *memory.Watch
 	timeout      time.Duration
 	maxLevel     int
 	room         func(wanted int64) int64 // see memory.Room
@@ -110,6 +113,7 @@ func New(c Config) *Service {
 		logger:       c.Logger,
 		tempDir:      c.TempDir,
 		disk:         c.Disk,
+		memory:       c.Memory,
 		timeout:      c.RequestTimeout,
 		maxLevel:     cmp.Or(c.MaxLevel, c.State.Level()),
 		room:         memory.Room,

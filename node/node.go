@@ -335,6 +335,7 @@ func (n *Node) openServices() error {
 		MaxLevel:        n.maxLevel(),
 		TempDir:         s.PathData,
 		Disk:            n.reserve,
+		Memory:          n.memory,
 		RequestTimeout:  s.RequestTimeout,
 		Now:             n.clock.Now,
 		Reached:         n.clock.Reached,

@@ -74,6 +74,15 @@ func (r Reading) Low() bool {
 // Full reports whether the node refuses growth.
 func (r Reading) Full() bool { return r.Known() && r.watch.Refuses && r.Size >= r.Limit/3*2 }
 
+// derivationRoom is what a node needs beside its state to derive a key of 64 MiB, in bytes. With much less, a node
+// stalled for a minute.
+const derivationRoom = 160 << 20
+
+// CanDeriveKey reports whether the node can spare the memory to derive a key from a passphrase.
+func (r Reading) CanDeriveKey() bool {
+	return !r.Known() || !r.Low() || r.Limit-r.Size >= derivationRoom
+}
+
 // Overfull reports whether the node also refuses a team's edits that take access away, if they enlarge the state. A team
 // could otherwise kill all nodes by narrowing its trusts with long claims.
 func (r Reading) Overfull() bool { return r.Full() && r.Size >= r.Limit/4*3 }

@@ -63,6 +63,8 @@ func TestANodeWarnsThenRefusesUntilAnAccountIsDeleted(t *testing.T) {
 		c.measures(c.n, "jeton_memory_low", 1, 1)
 		c.measures(c.n, "jeton_memory_full", 0, 0)
 		story.Must(t, c.n, http.MethodPost, shopTokens+"first", "")
+		c.refuses(http.MethodPost, story.BackupPath, `{"passphrase":"a long enough passphrase"}`, c.admin())
+		story.SavedBackup(t, c.n)
 
 		c.resize(68)
 		c.refuses(http.MethodPost, shopTokens+"second", "", c.admin())
