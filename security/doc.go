@@ -26,7 +26,7 @@
 //   - Authorization, also of teams within their budgets: authorize.go, delegation.go, budgets.go.
 //   - Reading a current state, and changing it: propose.go, logspace.go, growth.go, fresh.go, condition.go,
 //     restorereview.go.
-//   - The audit log, and the causes of refusals: audit.go, auditsearch.go, cause.go.
+//   - The audit log, and the causes of refusals: audit.go, auditproposal.go, auditsearch.go, cause.go.
 //
 // These manage callers and their credentials:
 //
