@@ -50,8 +50,7 @@ func simulateRestores(t *testing.T, seed uint64) (failures []string, restored in
 // simBackups describes the simulation's backups: a restore keeps or deletes names, and never
 // brings one back.
 var simBackups = history.Records{
-	Of:      func(create history.Op) string { return create.Name },
-	Returns: func(history.Op) bool { return false },
+	Of: func(create history.Op) string { return create.Name },
 }
 
 // restoreBackup makes a backup at one node, and restores it later at another.
