@@ -39,6 +39,9 @@ func newResetNode(t *testing.T, change func(n *resetNode) (status int, answer st
 	n := &resetNode{dir: t.TempDir()}
 	testkit.WriteFile(t, filepath.Join(n.dir, "jeton.yml"), quickPasswords)
 	n.Server = testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/_security/user/elastic" {
+			fmt.Fprint(w, `{"elastic":{"username":"elastic","enabled":true}}`)
+		}
 		if r.Method != http.MethodPut {
 			return
 		}
