@@ -92,7 +92,7 @@ func (r Record) For(q Query) Record {
 
 // noteIncompleteRestore adds a gap if the query might select a record whose name the line lacks.
 func (s *search) noteIncompleteRestore(line []byte, at time.Time) {
-	if !s.query.hasNames() || !bytes.HasSuffix(line, []byte(incompleteRestore)) || s.tooNew(at) {
+	if !s.query.hasNames() || !bytes.HasSuffix(line, []byte(incompleteRestore)) || at.Before(s.query.Since) || s.tooNew(at) {
 		return
 	}
 	if r, ok := ParseRecord(line); ok && s.query.selectsWithoutNames(r) {

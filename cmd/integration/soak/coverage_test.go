@@ -93,7 +93,7 @@ var credentialKinds = map[string]spec.Credential{
 // excused has what no step draws, by the reason.
 var excused = map[string]string{
 	"it changes nothing in a cluster": `jeton version, jeton docs, jeton status, jeton audit, jeton man, jeton whoami, jeton ready, jeton export, jeton gateway, jeton join-secret,
-		jeton backup inspect, jeton ca status, jeton fleet list, jeton node list, jeton settings list, jeton token list, jeton token inspect, jeton trust explain,
+		jeton backup inspect, jeton backup decrypt, jeton ca status, jeton fleet list, jeton node list, jeton settings list, jeton token list, jeton token inspect, jeton trust explain,
 		jeton account list, jeton account show, jeton issuer list, jeton issuer show, jeton trust list, jeton trust show, jeton role list,
 		jeton role show, jeton role-mapping list, jeton role-mapping show, jeton user list, jeton user show, jeton user left-behind,
 		jeton service list, jeton service show, jeton service rules, jeton service callers, jeton service explain, jeton service suggest,
