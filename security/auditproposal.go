@@ -50,43 +50,47 @@ func (e *proposalEvent) watch(state *fsm.Machine, id string) (end func(error)) {
 	}
 }
 
-// see records the event if the command has changed something. The state waits for see, so it describes a record,
-// which can be large, in the background.
+// see records the event if the command has changed something.
 func (e *proposalEvent) see(a fsm.Applied) {
 	if e.applied = a.Code; e.forwarded {
 		a.Before = nil
 	}
-	if auditevent.Replaces(e.command) {
-		e.describing.Go(func() { e.record(a, false, nil) })
-	} else {
-		e.record(a, false, nil)
-	}
+	e.record(a, false, nil)
 }
 
 // finish records a change that see has not seen, or that may have happened. The watch must have stopped.
 func (e *proposalEvent) finish(code fsm.Code, again bool, err error) {
-	e.describing.Wait()
 	if e.applied != "" { // only the wait after the commit can have failed
 		code, err = e.applied, nil
 	}
 	e.record(fsm.Applied{Code: code}, again, err)
+	e.describing.Wait()
 }
 
+// record describes a record in the background, because the record can be large, and the state waits for see.
 func (e *proposalEvent) record(a fsm.Applied, again bool, err error) {
 	outcome, changed := auditevent.OutcomeOf(a.Code, again, err)
 	if !changed || e.recorded || !e.trail.wants(audit.SecurityConfigChange) {
 		return
 	}
-	change, r := auditevent.ChangeBy(e.command), requestOf(e.ctx)
-	if change.Name == "" {
-		return
+	e.recorded = true
+	describe := func() {
+		change, r := auditevent.ChangeBy(e.command), requestOf(e.ctx)
+		if change.Name == "" {
+			return
+		}
+		change.Outcome = outcome
+		e.trail.record(e.ctx, audit.SecurityConfigChange, r.lastCaller(), func(event *audit.Event) {
+			event.Change, event.Party = change, partyOf(r, e.command, change)
+			event.Differences = auditevent.Differences(a.Before, a.After, e.command)
+			event.Restored = auditevent.RestoredBy(a.After, e.command)
+		})
 	}
-	change.Outcome, e.recorded = outcome, true
-	e.trail.record(e.ctx, audit.SecurityConfigChange, r.lastCaller(), func(event *audit.Event) {
-		event.Change, event.Party = change, partyOf(r, e.command, change)
-		event.Differences = auditevent.Differences(a.Before, a.After, e.command)
-		event.Restored = auditevent.RestoredBy(a.After, e.command)
-	})
+	if auditevent.Replaces(e.command) {
+		e.describing.Go(describe)
+	} else {
+		describe()
+	}
 }
 
 // AuditProposal records a change that another member is proposing to this node, the leader. The member's own log
