@@ -99,8 +99,12 @@ func TestStrangersDoNotEndAJoinThatIsUnderWay(t *testing.T) {
 
 // An attacker with the disk of a removed node can connect until the CA is replaced.
 func TestARemovedNodeHoldsFewConnections(t *testing.T) {
-	t.Parallel()
+	// Only the limit may close a connection. On a busy machine, dialing takes longer than the read timeout.
+	usual := newNodeLimits
+	newNodeLimits.read = time.Hour
 	nodes := newNodes(t, 2)
+	newNodeLimits = usual
+	t.Parallel()
 	n, gone := nodes[0], nodes[1]
 	n.registry.remove(gone.id)
 	n.keepMembers(t, 2)
