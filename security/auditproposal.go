@@ -34,27 +34,26 @@ func (e *proposalEvent) needsWatch() bool {
 	return e.trail.wants(audit.SecurityConfigChange) && (fsm.Revokes(e.command) || auditevent.Replaces(e.command))
 }
 
-// watch returns a function that ends the proposal. Its error is that of the Log.
-func (e *proposalEvent) watch(state *fsm.Machine, id string) (end func(error)) {
+// watch returns a function that ends the proposal. That function takes the error of the Log, and returns the result.
+func (e *proposalEvent) watch(state *fsm.Machine, id string) (end func(error) (fsm.Outcome, error)) {
 	stop := func() {}
 	if e.needsWatch() {
 		stop = state.Watch(id, e.see)
 	}
-	return func(err error) {
+	return func(err error) (fsm.Outcome, error) {
 		stop()
 		outcome, known := state.Outcome(id)
 		if err == nil && (!known || outcome.Code == fsm.Forgotten) {
 			err = ErrOutcomeUnknown
 		}
 		e.finish(outcome.Code, false, err)
+		return outcome, err
 	}
 }
 
 // see records the event if the command has changed something.
 func (e *proposalEvent) see(a fsm.Applied) {
-	if e.applied = a.Code; e.forwarded {
-		a.Before = nil
-	}
+	e.applied = a.Code
 	e.record(a, false, nil)
 }
 
@@ -82,8 +81,10 @@ func (e *proposalEvent) record(a fsm.Applied, again bool, err error) {
 		change.Outcome = outcome
 		e.trail.record(e.ctx, audit.SecurityConfigChange, r.lastCaller(), func(event *audit.Event) {
 			event.Change, event.Party = change, partyOf(r, e.command, change)
-			event.Differences = auditevent.Differences(a.Before, a.After, e.command)
-			event.Restored = auditevent.RestoredBy(a.After, e.command)
+			event.Restored = auditevent.RestoredBy(a.Before, a.After, e.command)
+			if !e.forwarded {
+				event.Differences = auditevent.Differences(a.Before, a.After, e.command)
+			}
 		})
 	}
 	if auditevent.Replaces(e.command) {
@@ -107,5 +108,6 @@ func (s *Service) AuditProposal(ctx context.Context, entry []byte) (end func(err
 	}
 	event := s.audit.eventOf(ctx, p.Command)
 	event.forwarded = true
-	return event.watch(s.state, p.ID)
+	endEvent := event.watch(s.state, p.ID)
+	return func(err error) { _, _ = endEvent(err) } // the member that proposed reads the result from its own state
 }

@@ -77,7 +77,7 @@ func (q Query) restoredIn(r Record) (phrases []string) {
 		}
 	}
 	if selected > maxRestoredPhrases {
-		phrases = append(phrases, fmt.Sprintf("changed %d more", selected-maxRestoredPhrases))
+		phrases = append(phrases, fmt.Sprintf("changed %d more, which the JSON event names", selected-maxRestoredPhrases))
 	}
 	return phrases
 }

@@ -32,7 +32,7 @@ func TestTheSentenceOfARestoreHasTheRecordsThatWereSearchedFor(t *testing.T) {
 	for q, want := range map[Query]string{
 		{Token: "ci"}:    "brought back the trust shop/web/ci",
 		{Account: "bob"}: "narrowed the user bob",
-		{}:               "overwrote the role a; overwrote the role b; overwrote the role c; overwrote the role d; overwrote the role e; changed 2 more",
+		{}:               "overwrote the role a; overwrote the role b; overwrote the role c; overwrote the role d; overwrote the role e; changed 2 more, which the JSON event names",
 	} {
 		r := recordOf(t, "node0", e)
 		if got := r.For(q).Sentence(); !q.Selects(r) || got != "ann restored a backup: "+want {

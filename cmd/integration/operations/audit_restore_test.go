@@ -7,8 +7,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -40,6 +42,30 @@ func TestSearchesByNameFindWhatARestoreChanged(t *testing.T) {
 				t.Errorf("%s: %s", untouched, got.Stdout)
 			}
 		}
+	})
+}
+
+// The restore deletes only a role, and its event does not list the names of an unrelated cluster's records.
+func TestASearchIsIncompleteAfterAUsedClusterWasReplaced(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		other := commandtest.NewOperator(t).WithAccounts("shop/web")
+		other.Succeeds("token create shop/web/a")
+		restore := "backup restore --yes " + testkit.TempFile(t, other.Must("backup", "save", "-"))
+
+		empty, used := auditedOperator(t), auditedOperator(t)
+		time.Sleep(time.Second) // the search begins after the nodes were created
+		search := "audit --token-name shop/web/a --since " + time.Now().UTC().Format(time.RFC3339Nano)
+
+		empty.Succeeds(restore)
+		empty.Succeeds(search)
+
+		used.Succeeds("account create shop/web")
+		used.Succeeds("token create shop/web/a")
+		used.Succeeds("account delete shop/web --force")
+		story.Must(t, used.Node, http.MethodPut, "/_security/role/reader", "{}")
+		used.Succeeds(restore)
+		used.Exits(exit.Failed, search, "the event of a restore does not name all the records")
 	})
 }
 

@@ -15,19 +15,19 @@ var restoreVerbs = map[string]string{
 // searchedKinds are the kinds of records that an audit.Query can name.
 var searchedKinds = []string{fsm.KindServiceToken, fsm.KindTrust, fsm.KindServiceAccount, fsm.KindUser, "person", fsm.ServiceKind}
 
-// RestoredBy returns what a command has restored. after is nil if this node did not see the command being applied.
-func RestoredBy(after *fsm.State, c fsm.Command) audit.Restored {
+// RestoredBy returns what a command has restored. The states are nil if this node did not see the command being applied.
+func RestoredBy(before, after *fsm.State, c fsm.Command) audit.Restored {
 	if _, isRestore := c.(*fsm.CommitRestore); !isRestore {
 		return audit.Restored{}
 	}
 	if after == nil {
 		return audit.Restored{Incomplete: true}
 	}
-	return restoredIn(after.Restored())
+	return restoredIn(after.Restored(), before.IsUsed())
 }
 
-func restoredIn(report *fsm.Restored) (r audit.Restored) {
-	wasEmpty := report.Foreign
+func restoredIn(report *fsm.Restored, wasUsed bool) (r audit.Restored) {
+	beginsHistory := report.Foreign && !wasUsed // no earlier event is about these records
 	for _, l := range report.Listings {
 		verb, changed := restoreVerbs[l.What]
 		if !changed || l.Kind == fsm.KindOAuthToken { // the id of an OAuth token is part of its text
@@ -39,11 +39,9 @@ func restoredIn(report *fsm.Restored) (r audit.Restored) {
 		if l.Names != nil {
 			r.Records = append(r.Records, audit.RestoredRecords{Kind: l.Kind, Change: verb, Names: l.Names})
 		}
-		if slices.Contains(searchedKinds, l.Kind) {
-			r.Incomplete = r.Incomplete || len(l.Names) < l.Total
-			wasEmpty = wasEmpty && l.What == fsm.Returned
+		if !beginsHistory && slices.Contains(searchedKinds, l.Kind) && len(l.Names) < l.Total {
+			r.Incomplete = true
 		}
 	}
-	r.Incomplete = r.Incomplete && !wasEmpty // in an empty cluster, the history of every record begins here
 	return r
 }
