@@ -188,20 +188,18 @@ func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreR
 
 // finish commits the staged backup, unless it is a dry run or the preview refuses it.
 func (st *staging) finish(ctx context.Context, r RestoreRequest, complete func(*RestoreReport)) (RestoreReport, error) {
-	// A preview costs as much as the restore. An empty cluster has nothing to confirm, and the log entry checks the rest.
-	if r.DryRun || st.commit.Review == nil || st.service.state.Current().IsUsed() {
+	// A preview costs as much as the restore, and an entry with a Review checks for a superuser by itself.
+	mayAsk := !r.Confirmed && st.service.state.Current().IsUsed()
+	if r.DryRun || mayAsk || st.commit.Review == nil {
 		if plan, err := st.preview(r.Confirmed || r.DryRun, complete); err != nil || r.DryRun {
 			st.drop(ctx)
 			return plan, err
 		}
 	}
 	report, err := st.switchOver(ctx)
-	switch {
-	case err == nil:
+	if err == nil {
 		security.CompleteAnyway(ctx) // the restored state may not have the caller
 		complete(&report)
-	case errors.Is(err, errNoSuperuser), errors.Is(err, errChangedMeanwhile):
-		st.drop(ctx)
 	}
 	return report, err
 }
@@ -210,7 +208,9 @@ func (st *staging) switchOver(ctx context.Context) (RestoreReport, error) {
 	before := st.service.state.Current()
 	code, again, err := st.service.security.Propose(ctx, st.commit)
 	if err == nil && code != fsm.Exists {
-		err = st.refused(code, again)
+		if err = st.refused(code, again); err != nil && !again {
+			st.drop(ctx)
+		}
 	}
 	if errors.Is(err, peer.ErrOutcomeUnknown) {
 		return RestoreReport{}, &RestoreError{ID: st.commit.ID, Err: err}
@@ -267,13 +267,21 @@ func (s *Service) LastRestore(ctx context.Context, who security.Identity, id str
 	return reportOf(state, state, s.now()), nil
 }
 
-// openCA returns the backup's CA with its key, or nil without a passphrase.
+// openCA returns the backup's CA with its key, or nil without a passphrase. A node that is short of memory also returns
+// nil if the cluster has that CA already.
 func (s *Service) openCA(ca backup.CA, passphrase token.Secret) (*fsm.CA, error) {
 	switch {
 	case passphrase.Reveal() == "":
 		return nil, nil
 	case ca.Key == nil:
 		return nil, &security.ArgumentError{Reason: "the backup does not have the CA's key, so it needs no passphrase; nothing was changed: retry without the passphrase"}
+	}
+	state := s.state.Current()
+	if reading := s.memory.Read(state.Size()); !reading.CanDeriveKey() {
+		if present := state.CA(); present != nil && present.Certificate == ca.Certificate {
+			return nil, nil
+		}
+		return nil, reading.Refusal("keep the present CA by restoring the output of `jeton backup decrypt` without a passphrase")
 	}
 	if extra := ca.Key.ExtraMemory(); extra > 0 && s.room(extra) < extra {
 		return nil, &TooLargeError{"this node has too little memory to decrypt the CA's key in this backup; nothing was changed: give it more memory, or retry without the passphrase"}

@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	system "jeton/internal/system/machine"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
@@ -80,6 +82,23 @@ func TestANodeWarnsThenRefusesUntilAnAccountIsDeleted(t *testing.T) {
 		c.limit.Store(gib)
 		c.logs(c.n, "fits this node's memory again")
 		c.prints(other, "status -o json", `"attention": []`)
+	})
+}
+
+func TestACrowdedNodeDerivesNoKeyForARestore(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := startCrowded(t, 1, true)
+		admin, passphrase := commandtest.OperatorAt(t, c.n), testkit.TempFile(t, "a long enough passphrase")
+		restoreOf := func(cluster commandtest.Operator) string {
+			backup := testkit.TempFile(t, cluster.Must("backup", "save", "-", "--passphrase-file", passphrase))
+			return "backup restore --dry-run --passphrase-file " + passphrase + " " + backup
+		}
+		own, unrelated := restoreOf(admin), restoreOf(commandtest.NewOperator(t))
+		c.resize(50)
+
+		admin.Succeeds(own, "no differences") // the cluster has that CA's key already
+		admin.Exits(exit.Failed, unrelated, "the memory of node0 is nearly full", "jeton backup decrypt")
 	})
 }
 
