@@ -79,7 +79,7 @@ func (d *drawnCluster) admitted() map[admittedRequest]bool {
 		}
 	}
 	for i, in := range [][]string{nil, groups[:1], groups[1:], groups} {
-		signIn(fmt.Sprint("newcomer", i), in)
+		signIn(fmt.Sprint("new-user", i), in)
 	}
 	for _, name := range people {
 		signIn(name, d.groups[name])
