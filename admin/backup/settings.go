@@ -29,10 +29,14 @@ func (r *Reader) noteSetting(supplement string) {
 	}
 }
 
+// OtherSettings returns the values that were set in the backup's cluster, by name, apart from its Settings and
+// TokenSettings. They are known once the records have been read.
+func (r *Reader) OtherSettings() map[string]string { return maps.Clone(r.otherSettings) }
+
 // ClusterSettings returns the values that were set in the backup's cluster, by name, apart from its TokenSettings.
 // They are known once the records have been read.
 func (r *Reader) ClusterSettings() map[string]string {
-	values := maps.Clone(r.otherSettings)
+	values := r.OtherSettings()
 	for _, s := range clustersettings.OfAuth(r.settings) {
 		if s.Set {
 			values[s.Name] = s.Value

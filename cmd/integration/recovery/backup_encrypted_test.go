@@ -107,6 +107,34 @@ func TestEveryCommandSaysWhyItCannotReadAnEncryptedBackup(t *testing.T) {
 	})
 }
 
+// A backup of 0.9.0 is plain text, and its passphrase opens only the CA's key.
+func TestInspectChecksThePassphraseOfAnUnencryptedBackup(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o := commandtest.NewOperator(t)
+		right, wrong := testkit.TempFile(t, longPassphrase), testkit.TempFile(t, "not the passphrase")
+		saved := testkit.TempFile(t, o.Must("backup", "save", "-", "--passphrase-file", right))
+		withKey := testkit.TempFile(t, o.Must("backup", "decrypt", saved, "-", "--passphrase-file", right))
+		withoutKey := testkit.TempFile(t, o.Must("backup", "save", "-"))
+
+		o.Succeeds("backup inspect " + withKey)
+		o.Succeeds("backup inspect " + withKey + " --passphrase-file " + right)
+		o.Exits(exit.Failed, "backup inspect "+withKey+" --passphrase-file "+wrong, "the passphrase is not the one that sealed the CA's key")
+		o.Exits(exit.Failed, "backup inspect "+withoutKey+" --passphrase-file "+right, "needs no passphrase")
+	})
+}
+
+func TestInspectShowsTheBudgetThatANewClusterWouldTake(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o := commandtest.NewOperator(t)
+		o.Succeeds("settings set namespace.budget=9mb")
+		file := testkit.TempFile(t, o.Must("backup", "save", "-"))
+		o.Succeeds("backup inspect -o json "+file, `"namespace.budget": "9mb"`)
+		o.Succeeds("backup inspect "+file, "namespace.budget", "9mb")
+	})
+}
+
 func TestDecryptWritesAWholePrivateFileOrNothing(t *testing.T) {
 	t.Parallel()
 	text := story.BackupText(t)

@@ -3,6 +3,7 @@ package tokens_test
 import (
 	"bufio"
 	"io"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -73,4 +74,25 @@ func TestNothingThatIsPastedAtAPromptReachesTheShell(t *testing.T) {
 	t.Run("a sign-in code", func(t *testing.T) {
 		converse(t, "jeton login --no-browser --url "+url, "Paste the code", "\rwrong\r"+signature, "cannot sign in")
 	})
+}
+
+// A prompt turns the echo off, which reading stdin to its end would not.
+func TestASecretFromStdinIsAskedForAtATerminal(t *testing.T) {
+	t.Parallel()
+	admin := commandtest.NewOperator(t)
+	url, config := " --url "+admin.Node.URL(), filepath.Join(admin.Node.Dir, "config")
+	asElastic := url + " --password-file " + testkit.TempFile(t, nodetest.Password)
+	token, backup := admin.Value("token", "create", "elastic/fleet-server/pasted"), filepath.Join(t.TempDir(), "monday.backup")
+	const typed = "a long passphrase\r"
+
+	converse(t, "jeton whoami --password-file -"+url, "password of elastic", nodetest.Password+"\r", "superuser")
+	converse(t, "jeton whoami --token-file -"+url, "Paste the token", "\r# for the fleet\r"+token+"\r", "pasted")
+	converse(t, "jeton user create kim --role viewer --new-password-file -"+asElastic, "new password for kim", typed, "again", typed, "created")
+	converse(t, "jeton users useradd lee --password-file - --config "+config, "Enter new password", typed, "Retype", typed)
+
+	save := "jeton backup save " + backup + " --passphrase-file -" + asElastic
+	converse(t, save, "passphrase of the backup", typed, "again", "a typing mistake\r", "the two passphrases differ")
+	converse(t, save, "passphrase of the backup", typed, "again", typed, "saved")
+	converse(t, "jeton backup decrypt --passphrase-file - "+backup+" "+backup+".plain", "passphrase of the backup", typed)
+	converse(t, "jeton backup restore --dry-run --passphrase-file - "+backup+".plain"+asElastic, "passphrase of the backup", typed, "would restore")
 }

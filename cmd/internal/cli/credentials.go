@@ -345,6 +345,10 @@ func (p *Program) basic(user, file string) (string, error) {
 }
 
 func (p *Program) userPassword(user, file string) (string, error) {
+	if p.IsTyped(file) {
+		password, _, err := p.askPassword(user)
+		return password, err
+	}
 	if file != "" {
 		password, err := p.ReadSecret(file)
 		if err != nil {

@@ -96,9 +96,30 @@ func (p *Program) ReadSecret(path string) (string, error) {
 	return p.ReadWith(localfile.Secret, path, MaxSecretFile)
 }
 
+// IsTyped reports whether a file's path stands for a terminal. A command must then ask for a secret, because
+// the terminal would show what ReadInput reads.
+func (p *Program) IsTyped(path string) bool { return path == "-" && IsTerminalIn(p.Stdin) }
+
 // ReadToken reads a file that holds one token, or stdin for "-".
 func (p *Program) ReadToken(path string) (string, error) {
+	if p.IsTyped(path) {
+		return p.askToken()
+	}
 	return p.ReadWith(localfile.Token, path, MaxSecretFile)
+}
+
+// askToken asks until the pasted text is more than blank lines and comments.
+func (p *Program) askToken() (string, error) {
+	text, err := paste.Read(p.Stdin.(*os.File), p.Stderr, func(text string) string {
+		if token, err := localfile.Token([]byte(text)); token == "" && err == nil {
+			return "Paste the token (it is not shown): "
+		}
+		return ""
+	})
+	if err != nil {
+		return "", err
+	}
+	return localfile.Token([]byte(text))
 }
 
 // FollowToken returns a Source that reads the token or JWT in the file of a flag each time. It fails if it
@@ -125,8 +146,12 @@ func (p *Program) FollowToken(flag, path string) (jetonclient.Source, error) {
 }
 
 // ReadPassphrase reads the file of --passphrase-file, and warns if it has more than it seems to.
-func (p *Program) ReadPassphrase(path string) (string, error) {
-	passphrase, err := p.ReadSecret(path)
+func (p *Program) ReadPassphrase(path string) (passphrase string, err error) {
+	if !p.IsTyped(path) {
+		passphrase, err = p.ReadSecret(path)
+	} else if passphrase, err = p.AskSecret("passphrase of the backup: "); err == nil && passphrase == "" {
+		err = errors.New("the passphrase is empty")
+	}
 	if err != nil {
 		return "", fmt.Errorf("--passphrase-file: %w", err)
 	}

@@ -9,9 +9,11 @@ import (
 	"io"
 	"io/fs"
 	"iter"
+	"maps"
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -50,6 +52,8 @@ type backupInfo struct {
 	CAKey       bool           `json:"ca_key"` // whether the backup has it, encrypted
 	Settings    backupSettings `json:"settings"`
 	Counts      backupCounts   `json:"counts"`
+	// OtherSettings has the values that were set, and for which Settings has no field.
+	OtherSettings map[string]string `json:"other_settings,omitempty"`
 
 	namedCounts iter.Seq2[string, int] // for the table
 }
@@ -79,6 +83,7 @@ func newBackupInfo(file string, r *backup.Reader) backupInfo {
 		Index: meta.Index, Made: meta.MadeAt().Format(time.RFC3339), Version: meta.Version, CAKey: r.CA().Key != nil,
 		Settings: backupSettings{settings.Consistency, settings.Lease, settings.MaxAge, tokens.Issuer, tokens.Audiences, tokens.MaxLifetime},
 		Counts:   backupCounts{response.Counts(meta.Counts), r.Services(), r.Records(jetonclient.RoleMappingKind.Name)}, namedCounts: meta.Counts.Named,
+		OtherSettings: r.OtherSettings(),
 	}
 }
 
@@ -113,7 +118,7 @@ backup is not kept.`,
 		return flag.checkOutput(args[0])
 	}
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		passphrase, err := flag.read(p)
+		passphrase, err := flag.readNew(p)
 		if err != nil {
 			return err
 		}
@@ -233,6 +238,11 @@ func backupInspectCommand(p *cli.Program) *cobra.Command {
 			return err
 		}
 		defer f.Close()
+		if !f.encrypted && flag.passphraseFile != "" {
+			if err := checkKeyPassphrase(p, flag.passphraseFile, f.Reader); err != nil {
+				return fmt.Errorf("%s: %w", args[0], err)
+			}
+		}
 		r, err := backup.Check(f)
 		if err != nil {
 			return fmt.Errorf("%s: %w", args[0], err)
@@ -257,6 +267,9 @@ func (i backupInfo) table() cli.Table {
 	add("CA key", map[bool]string{true: "encrypted", false: "not included"}[i.CAKey])
 	add("auth.consistency", i.Settings.Consistency)
 	add("oauth.issuer", i.Settings.Issuer)
+	for _, name := range slices.Sorted(maps.Keys(i.OtherSettings)) {
+		add(name, i.OtherSettings[name])
+	}
 	for name, count := range i.namedCounts {
 		add(name, strconv.Itoa(count))
 	}

@@ -3,6 +3,7 @@ package backup
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
 	"unicode/utf8"
 
@@ -27,6 +28,20 @@ func (f *passphraseFlag) read(p *cli.Program) (_ string, err error) {
 		f.passphrase, err = p.ReadPassphrase(f.passphraseFile)
 	}
 	return f.passphrase, err
+}
+
+// readNew is read for a passphrase that will encrypt a backup. A terminal is asked twice, because a typing mistake
+// would lose the backup.
+func (f *passphraseFlag) readNew(p *cli.Program) (string, error) {
+	passphrase, err := f.read(p)
+	if err != nil || !p.IsTyped(f.passphraseFile) {
+		return passphrase, err
+	}
+	again, err := p.AskSecret("again: ")
+	if err == nil && again != passphrase {
+		err = errors.New("the two passphrases differ; nothing was saved")
+	}
+	return passphrase, err
 }
 
 // checkOutput refuses a path that cannot be written, or that has the passphrase.
@@ -54,6 +69,10 @@ func keyPassphrase(passphrase string, of *bufio.Reader) jetonclient.Secret {
 // scheduled backup keeps bytes that JSON would replace, and the first two releases did not
 // convert UTF-16. For such a file, it returns whichever form opens the key.
 func restorePassphrase(p *cli.Program, path string, of *bufio.Reader) (jetonclient.Secret, error) {
+	if p.IsTyped(path) {
+		passphrase, err := p.ReadPassphrase(path)
+		return jetonclient.Secret(passphrase), err
+	}
 	var raw string
 	passphrase, err := p.ReadWith(func(data []byte) (string, error) {
 		raw = localfile.Text(string(data))
@@ -73,6 +92,22 @@ func restorePassphrase(p *cli.Program, path string, of *bufio.Reader) (jetonclie
 		return jetonclient.Secret([]rune(passphrase)), nil // replaces what is not UTF-8, as backup save does
 	}
 	return jetonclient.Secret(raw), nil
+}
+
+// checkKeyPassphrase fails unless the file has the passphrase of the CA's key in an unencrypted backup.
+func checkKeyPassphrase(p *cli.Program, path string, of *bufio.Reader) error {
+	ca, err := peekCA(of)
+	if err != nil {
+		return err
+	}
+	if ca.Key == nil {
+		return errors.New("the backup is not encrypted and lacks the CA's key, so it needs no passphrase: leave out --passphrase-file")
+	}
+	passphrase, err := restorePassphrase(p, path, of)
+	if err == nil {
+		_, err = ca.Key.Open(passphrase.Reveal(), ca.Certificate)
+	}
+	return err
 }
 
 // opens reports whether the passphrase decrypts the CA's key.

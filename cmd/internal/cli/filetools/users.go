@@ -341,7 +341,7 @@ func (t *users) newPassword(cmd *cobra.Command, f passwordFlags) (string, error)
 		return "", toolUsageError(cmd, "Options -p and --password-file exclude each other")
 	case given:
 		return f.value, nil
-	case f.file != "":
+	case f.file != "" && !t.IsTyped(f.file):
 		password, err := t.ReadSecret(f.file)
 		return password, readPasswordError(err)
 	}
