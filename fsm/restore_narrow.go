@@ -66,8 +66,10 @@ func (p *planner) narrowUser(present, backup *User) (*User, string) {
 	user.Roles = append([]string(nil), inBoth(present.Roles, backup.Roles)...) // nil if empty, as after a snapshot
 	user.Disabled = present.Disabled || (backup.Disabled && user.Name != p.Reserved)
 	narrowed := !sameRecord(present, &user)
-	if present.ID == backup.ID {
-		user.FullName, user.Email, user.Metadata = backup.FullName, backup.Email, backup.Metadata
+	described := user
+	described.FullName, described.Email, described.Metadata = backup.FullName, backup.Email, backup.Metadata
+	if present.ID == backup.ID && described.ETag() != user.ETag() { // empty metadata is no difference from none
+		user = described
 	}
 	return outcomeOfNarrowing(present, &user, narrowed, user.Password != backup.Password || user.ETag() != backup.ETag())
 }

@@ -106,6 +106,18 @@ func TestARestoreGivesBackNoRole(t *testing.T) {
 	})
 }
 
+// user update stores empty metadata, where user create stores none.
+func TestARestoreThatLeavesAUserUnchangedAsksNothing(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := commandtest.NewOperator(t)
+		w.Input("a-long-password").Succeeds("user create ann --role superuser --role viewer")
+		backup := saved(w)
+		w.Succeeds("user update ann --role viewer")
+		w.Prints(w.Do("backup restore "+backup), exit.OK, "user keeps its later change 1 ann")
+	})
+}
+
 func TestARestoreTakesBackALaterRule(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
