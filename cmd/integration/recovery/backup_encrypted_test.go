@@ -93,6 +93,8 @@ func TestEveryCommandSaysWhyItCannotReadAnEncryptedBackup(t *testing.T) {
 			t.Errorf("backup decrypt has left %v behind, %v", left, err)
 		}
 		o.Exits(exit.Usage, "backup inspect - --passphrase-file -", "cannot both come from stdin")
+		o.Exits(exit.Usage, "backup save - --passphrase-file - --password-file -", "cannot both come from stdin")
+		o.Exits(exit.Usage, "backup restore monday.backup --passphrase-file - --token-file -", "cannot both come from stdin")
 		o.Exits(exit.Usage, "export"+right, "does not encrypt the export")
 		o.Exits(exit.Failed, "apply -f "+testkit.TempFile(t, whole), "the file is encrypted", "jeton export --from-backup")
 

@@ -115,7 +115,7 @@ backup is not kept.`,
 		if args[0] == "-" && flag.passphraseFile != "" && cli.IsTerminal(p.Stdout) {
 			return cli.UsageErrorf("stdout is a terminal, which would corrupt an encrypted backup: name a file, or redirect stdout; in a container, run the command without a TTY")
 		}
-		return flag.checkOutput(args[0])
+		return cmp.Or(flag.checkStdin(p, f), flag.checkOutput(args[0]))
 	}
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		passphrase, err := flag.readNew(p)

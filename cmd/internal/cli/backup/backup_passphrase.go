@@ -44,6 +44,14 @@ func (f *passphraseFlag) readNew(p *cli.Program) (string, error) {
 	return passphrase, err
 }
 
+// checkStdin refuses a pipe as the source of both the passphrase and the credential. A terminal is asked for each.
+func (f *passphraseFlag) checkStdin(p *cli.Program, c *cli.ClientFlags) error {
+	if f.passphraseFile == "-" && !p.IsTyped(f.passphraseFile) && (c.PasswordFile == "-" || c.TokenFile == "-") {
+		return cli.UsageErrorf("the passphrase and your credential cannot both come from stdin: give one of them in a file")
+	}
+	return nil
+}
+
 // checkOutput refuses a path that cannot be written, or that has the passphrase.
 func (f *passphraseFlag) checkOutput(path string) error {
 	if cli.SameFile(path, f.passphraseFile) {

@@ -52,7 +52,7 @@ To bring back single records and no token, use 'jeton export --from-backup' inst
 		if args[0] == "-" && (r.passphraseFile == "-" || f.PasswordFile == "-" || f.TokenFile == "-") {
 			return cli.UsageErrorf("the backup and a secret cannot both come from stdin: give one of them in a file")
 		}
-		return nil
+		return r.checkStdin(p, f)
 	}
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		answer, err := restore(ctx, p, c, args[0], &r)
@@ -158,6 +158,9 @@ func restoreTable(r jetonclient.Restore) cli.Table {
 		}
 		if l.What == "stays_revoked" && !strings.HasSuffix(l.Kind, "_token") {
 			what = "stays deleted"
+		}
+		if l.What == "stays_as_is" && l.Kind == "setting" {
+			what = "not taken"
 		}
 		names := strings.Join(l.Names[:min(len(l.Names), maxShown)], " ")
 		if l.Total > min(len(l.Names), maxShown) {
