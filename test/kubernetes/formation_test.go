@@ -2,11 +2,17 @@ package kubernetes
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
+	"regexp"
 	"testing"
 )
+
+// refusalWithOneUnreachable shows that jeton-1 has answered, because jeton-2 cannot. The message has jeton-2's
+// previous address in place of its name if the DNS server had still cached that address.
+var refusalWithOneUnreachable = regexp.MustCompile("--patch 'data: null'`; no answer from [^,\n]+; start those nodes")
 
 func TestPodsThatLoseTheirVolumesFormNoSecondCluster(t *testing.T) {
 	r := newRelease(t)
@@ -24,8 +30,10 @@ func TestPodsThatLoseTheirVolumesFormNoSecondCluster(t *testing.T) {
 		if r.ca() != ca {
 			t.Fatal("a second cluster has overwritten the CA")
 		}
-		// The message lists the unreachable pods in order, so jeton-1 has answered.
-		return prints("--patch 'data: null'`; no answer from jeton-2.", r.command("logs", "jeton-0")...)()
+		if log, err := try("", r.command("logs", "jeton-0")...); !refusalWithOneUnreachable.MatchString(log) {
+			return errors.Join(errors.New(log), err)
+		}
+		return nil
 	})
 
 	r.helm("uninstall", "jeton")
