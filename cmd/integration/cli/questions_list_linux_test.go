@@ -125,6 +125,9 @@ func TestEveryQuestionIsListed(t *testing.T) {
 	listed := map[string]int{
 		"cutoff.go ConfirmMistake": 2, "cutoff.go ConfirmAtTerminal": 2, "cutoff.go ConfirmCutOff": 1, "cutoff.go ConfirmLoss": 1, "cutoff.go hasTerminal": 1,
 		"secret.go Confirm": 2, "secret.go AskSecret": 1, "secret.go askLine": 1, "identity/paste.go readText": 1,
+		"secret.go IsTyped": 1, "secret.go ReadToken": 1, "secret.go ReadPassphrase": 1, "credentials.go userPassword": 1,
+		"access/user.go newPassword": 1, "filetools/users.go newPassword": 1,
+		"backup/backup_passphrase.go readNew": 1, "backup/backup_passphrase.go checkStdin": 1, "backup/backup_passphrase.go restorePassphrase": 1,
 	}
 	for _, q := range questions {
 		listed[q.askedIn]++
@@ -143,7 +146,7 @@ func TestEveryQuestionIsListed(t *testing.T) {
 }
 
 // asking matches the functions that ask a question, read an answer, or tell a terminal from a script.
-var asking = regexp.MustCompile(`^(Confirm(Mistake|AtTerminal|CutOff|Loss)?|readAnswer|hasTerminal|IsTerminalIn)$`)
+var asking = regexp.MustCompile(`^(Confirm(Mistake|AtTerminal|CutOff|Loss)?|readAnswer|hasTerminal|IsTerminalIn|IsTyped)$`)
 
 // questionsInSource counts the calls of those functions, by the file and function that makes them.
 func questionsInSource(t *testing.T) map[string]int {
