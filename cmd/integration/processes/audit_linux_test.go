@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -44,17 +43,12 @@ func TestARevocationIsLoggedAlthoughTheLeaderIsKilledWhileItWaits(t *testing.T) 
 	frozen, url, leaderURL := followers[0], followers[1].Ready(), leader.Ready()
 	programtest.MustClient(t, url, "settings", "set", "auth.lease=20s")
 	bearer := programtest.MustClient(t, url, "token", "create", fleetServer+"/leaked")
-	signal := func(s syscall.Signal) {
-		if err := frozen.Cmd.Process.Signal(s); err != nil {
-			t.Fatal(err)
-		}
-	}
 
-	signal(syscall.SIGSTOP)
+	frozen.Freeze()
 	var revoking sync.WaitGroup
 	revoking.Go(func() {
 		if status, _, err := programtest.Send(http.MethodDelete, leaderURL+tokensPath+"leaked", ""); err == nil {
-			t.Errorf("the revocation ended with %d before its event was written", status)
+			t.Errorf("the revocation ended with %d instead of waiting for the frozen follower", status)
 		}
 	})
 	testkit.Eventually(t, "the token to be refused", func() bool {
@@ -67,7 +61,7 @@ func TestARevocationIsLoggedAlthoughTheLeaderIsKilledWhileItWaits(t *testing.T) 
 	})
 	leader.Kill()
 	revoking.Wait()
-	signal(syscall.SIGCONT)
+	frozen.Thaw()
 	testkit.Eventually(t, "a search that names the dead node", func() bool {
 		complete, problems := searchChanges(t, url, "")
 		return !complete && strings.Contains(problems, leader.Name+" did not answer")

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"syscall"
 	"testing"
 
 	"jeton/internal/testing/programtest"
@@ -42,7 +41,9 @@ func TestANodeNoticesThatItsLogWasDeletedBehindADirectoryThatItCannotEnter(t *te
 
 			must(os.Chown(home, 0, 0), os.Chmod(home, 0o755)) // so the node cannot create the directory again
 			// The pause keeps the node from seeing that the directory is merely missing.
-			must(p.Cmd.Process.Signal(syscall.SIGSTOP), os.RemoveAll(data), replace(data), p.Cmd.Process.Signal(syscall.SIGCONT))
+			p.Freeze()
+			must(os.RemoveAll(data), replace(data))
+			p.Thaw()
 			if created := programtest.Client(t, url, "token", "create", fleetServer+"/after"); created.Code == 0 {
 				t.Fatal("the node has acknowledged a write into a deleted file")
 			}

@@ -176,8 +176,9 @@ var rules = []rule{
 		pkg: "internal/testing/spec", // the reference model must not share the product's mistakes
 	},
 	{
-		pkg:  "internal/testing/programtest",
-		ours: []string{"internal/testing/testkit"},
+		pkg:     "internal/testing/programtest",
+		ours:    []string{"internal/testing/testkit"},
+		foreign: []string{"golang.org/x/sys"},
 	},
 	{
 		pkg:     "internal/testing/story",
