@@ -13,8 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"jeton/client"
 	"jeton/internal/testing/testkit"
 )
@@ -47,9 +45,9 @@ func snapshotCrossesSlowLink(t *testing.T, sender, receiver string) {
 
 func survivorsServeAfterSenderFreezes(t *testing.T, program string) {
 	tr := startTransfer(t, program, program)
-	must(t, tr.sender.Cmd.Process.Signal(unix.SIGSTOP))
+	tr.sender.Freeze()
 	tr.wantServing(without(tr.nodes, tr.sender)...)
-	must(t, tr.sender.Cmd.Process.Signal(unix.SIGCONT))
+	tr.sender.Thaw()
 	tr.wantWhole()
 }
 

@@ -5,7 +5,6 @@ package mishaps
 import (
 	"errors"
 	"strings"
-	"syscall"
 	"time"
 )
 
@@ -90,12 +89,12 @@ func rollback(c *cluster) {
 	stop(absent)
 	must(c.t, c.await(witness.write))
 	c.revoke("stolen")
-	must(c.t, witness.Cmd.Process.Signal(syscall.SIGSTOP))
+	witness.Freeze()
 	rolledBack.Kill()
 	rolledBack.sh("rm -r data; mv earlier data")
 	start(rolledBack, absent)
 	must(c.t, c.await(absent.write))
-	must(c.t, witness.Cmd.Process.Signal(syscall.SIGCONT))
+	witness.Thaw()
 
 	c.pass(noticeTime)
 	status := absent.prints("status")
