@@ -19,11 +19,11 @@ func TestRoleMappingsHavePagesAndForms(t *testing.T) {
 		filled := with(ann.form("role-mappings", "create-role-mapping"), "role_mapping=staff", "roles=viewer")
 		ann.expect(400, "must be a JSON object")(ann.send("create-role-mapping", with(filled, "rules=groups: staff")...))
 		ann.expect(400, "line 1 has a comment")(ann.send("create-role-mapping", with(filled, "rules={} // staff")...))
-		ann.expect(200, "Role mapping staff was created.")(ann.send("create-role-mapping", with(filled, `rules={"field": {"username": ["*", "<b>"]}}`)...))
+		ann.expect(200, "Role mapping staff was created.")(ann.send("create-role-mapping", with(filled, `rules={"field": {"username": ["*", "a<b"]}}`)...))
 		ann.expect(200, "match everybody who can sign in")(ann.open(page))
-		ann.expect(200, "&lt;b&gt;")(ann.open(page))
+		ann.expect(200, "a&lt;b")(ann.open(page))
 		ann.expect(200, `aria-current="page">Role mappings`)(ann.open(page))
-		ann.expect(200, "2 warnings")(ann.open("role-mappings"))
+		ann.expect(200, "1 warning")(ann.open("role-mappings"))
 		ann.expect(200, "1 role mapping matches everybody")(ann.open(""))
 		ann.expect(200, "/_console/"+page)(ann.open("role?role=viewer"))
 
@@ -65,7 +65,7 @@ func TestAnAdministratorMapsGroupsWithoutJSONAndLosesNoOtherRule(t *testing.T) {
 			`{"field":{"metadata.oidc(level)":"3"}}`:                                     true,
 			`{"field":{"realm.name":"company"}}`:                                         true,
 		} {
-			mustPut(t, n, path, `{"roles":["viewer"],"rules":`+rules+`}`)
+			mustPut(t, n, path, `{"enabled":false,"roles":["viewer"],"rules":`+rules+`}`) // an enabled mapping may have no new mistake
 			form := ann.form(page, "change-role-mapping")
 			if slices.Contains(form, "rules=") == asJSON {
 				t.Errorf("the form for %s is %q", rules, form)

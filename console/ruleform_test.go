@@ -5,7 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
 )
 
 const (
@@ -28,7 +30,10 @@ func TestATeamAddsAndEditsOneRuleAndTheOthersStay(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		const odd = `"odd":{"roles":["\u003cb\u003e","a,b"],"methods":["GET","PROPFIND"],"paths":["/a,b","/c"],"expires":"2040-06-01T12:00:07.25Z"}`
-		s := newShop(t, `{"url":"https://orders.example","allow":{`+odd+`}}`)
+		const settings = `{"url":"https://orders.example","allow":{` + odd + `}}`
+		n := nodetest.Start(t, 1).Nodes[0]
+		story.RestoreServices(t, n, map[string]string{"shop/orders": settings})
+		s := newShopAt(t, n, settings)
 		kim := s.kim
 		before := s.Do("GET", orders, "").Body
 		kim.expect(200, "Rule odd was saved.")(kim.send(changeRule, kim.ruleForm(changeRule, "odd")...))

@@ -53,7 +53,7 @@ func TestATeamDoesItsOwnWorkAndSeesNothingElse(t *testing.T) {
 		ann.expect(200, "was created.")(ann.send("create-user", "user=kim", "password=s3krit-password", "roles=team"))
 		ann.expect(200, "was created.")(ann.send("create-issuer", "issuer=github", "preset=github", "jwks="+string(testissuer.Offline("https://token.actions.githubusercontent.com", "ES256").JWKS())))
 		mustPut(t, n, "/_security/service/billing/api", `{"roles":["billing-read"]}`)
-		mustPut(t, n, "/_security/service/billing/api/credential/trust/main", `{"issuer":"github","claims":{"repository_id":"7"}}`)
+		mustPut(t, n, "/_security/service/billing/api/credential/trust/main", `{"issuer":"github","claims":{"repository_id":"7","event_name":"push"}}`)
 		foreign := newToken(t, n, "billing/api", "web", "")
 		mustPut(t, n, "/_security/service/shop/strong", `{"roles":["superuser"]}`)
 		newToken(t, n, "shop/strong", "old", "")
@@ -65,7 +65,7 @@ func TestATeamDoesItsOwnWorkAndSeesNothingElse(t *testing.T) {
 		kim.expect(200, "Copy the secret now.")(kim.send("create-token", "account=shop/web", "token=t", "days=7", "limit=true", "roles=shop-read"))
 		kim.expect(200, `only</span> <span class="tag">shop-read`)(kim.open("tokens"))
 		kim.expect(200, ">in 90 days<")(kim.send("rotate-token", "account=shop/web", "token=t", "hours=1", "days=90"))
-		kim.expect(200, "was created.")(kim.send("create-trust", "account=shop/web", "trust=ci", "issuer=github", "claims=repository_id=42"))
+		kim.expect(200, "was created.")(kim.send("create-trust", "account=shop/web", "trust=ci", "issuer=github", "claims=repository_id=42\nevent_name=push"))
 		kim.expect(200, "This secret is not known")(kim.send("tokens", "q="+foreign))
 
 		pages := kim.crawl()

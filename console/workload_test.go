@@ -64,8 +64,8 @@ func TestAWorkloadIsTrustedExplainedAndShutOut(t *testing.T) {
 		trust := []string{"account=apps/deploy", "trust=main", "issuer=github", "limit=true", "roles=viewer", "description=two\nlines"}
 		ann.expect(400, "would admit strangers")(ann.send("create-trust", append(trust, "claims=ref=refs/heads/main")...))
 		ann.expect(400, "NAME=VALUE")(ann.send("create-trust", append(trust, "claims=repository_id")...))
-		ann.expect(200, "every branch and pull request matches")(ann.send("create-trust", append(trust, "claims=repository_id = 42\r\n")...))
-		ann.expect(400, "already exists")(ann.send("create-trust", append(trust, "claims=repository_id=43")...))
+		ann.expect(200, "every branch and pull request matches")(ann.send("create-trust", append(trust, "claims=repository_id = 42\nevent_name=push\r\n")...))
+		ann.expect(400, "already exists")(ann.send("create-trust", append(trust, "claims=repository_id=43\nevent_name=push")...))
 		ann.expect(200, ">apps/deploy/main<")(ann.open("account?account=apps/deploy"))
 		ann.expect(200, "No trust matches.")(ann.open("trusts?show=unused-30"))
 
@@ -77,7 +77,7 @@ func TestAWorkloadIsTrustedExplainedAndShutOut(t *testing.T) {
 		if after := n.Do("GET", "/_jeton/config", "").Body; after != before {
 			t.Errorf("forms that were left alone changed %s\ninto %s", before, after)
 		}
-		ann.expect(200, "was saved.")(ann.send("change-trust", with(opened, "claims=repository_id=42\nref=refs/heads/main")...))
+		ann.expect(200, "was saved.")(ann.send("change-trust", with(opened, "claims=repository_id=42\nevent_name=push\nref=refs/heads/main")...))
 		ann.expect(409, "Somebody else has changed the trust")(ann.send("change-trust", opened...))
 
 		claims := github.GitHub(clusterName).With("repository_id", "42")

@@ -53,7 +53,7 @@ func TestAFullNamespaceRefusesOnlyItsTeamsAdditions(t *testing.T) {
 	ctx := t.Context()
 	n.putRole("ads-admin", delegating(`"ads/*"`, ``))
 	bob := n.user("bob", "ads-admin")
-	wide := trust.Trust{Issuer: "ci", Claims: map[string]string{"repository_id": "42"}}
+	wide := trust.Trust{Issuer: "ci", Claims: map[string]string{"repository_id": "42", "event_name": "push"}}
 	expectPermitted(t, n.putAs(ann, "shop/api", "shop-read"), n.putTrustAs(ann, "shop/api/ci", wide),
 		n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"]}, "b": {"accounts": ["shop/web"]}}}`))
 	n.setBudget(32 << 10)
@@ -108,7 +108,7 @@ func TestAFullNamespaceCanNarrowARuleButNotWidenIt(t *testing.T) {
 func TestFarBeyondItsBudgetATeamIsToldHowToTakeAccessAway(t *testing.T) {
 	n, ann := shop(t)
 	n.withIssuer()
-	ci := trust.Trust{Issuer: "ci", Claims: map[string]string{"repository_id": "42"}}
+	ci := trust.Trust{Issuer: "ci", Claims: map[string]string{"repository_id": "42", "event_name": "push"}}
 	expectPermitted(t, n.putAs(ann, "shop/api"), n.putTrustAs(ann, "shop/api/ci", ci),
 		n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"]}}}`))
 	n.setBudget(1 << 10)
@@ -124,7 +124,7 @@ func TestNarrowingTrustsCannotMultiplyTheBudget(t *testing.T) {
 	n.withIssuer()
 	n.setBudget(64 << 10)
 	expectPermitted(t, n.putAs(ann, "shop/api"))
-	settings := trust.Trust{Issuer: "ci", Claims: map[string]string{"repository_id": "42"}}
+	settings := trust.Trust{Issuer: "ci", Claims: map[string]string{"repository_id": "42", "event_name": "push"}}
 	put := func(i int) error { return n.putTrustAs(ann, fmt.Sprint("shop/api/t", i), settings) }
 	trusts := fill(t, put)
 	for i := range 4 {

@@ -12,6 +12,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/errcode"
 	"jeton/internal/resource"
+	"jeton/internal/rolemapping"
 	"jeton/internal/text/spelling"
 	"jeton/security/account"
 	"jeton/security/internal/reduction"
@@ -165,8 +166,11 @@ func (c *change) put(ctx context.Context) (created bool, err error) {
 // reduces reports whether the change is a reduction of the previous settings. A store judges only
 // the fields that it knows, so the others must stay as they are.
 func (c *change) reduces(previous resource.Settings) bool {
-	if settings, isService := c.settings.(*service.Service); isService { // its store knows no field
+	switch settings := c.settings.(type) { // their store knows no field
+	case *service.Service:
 		return reduction.NarrowsService(*previous.(*service.Service), *settings)
+	case *rolemapping.Mapping:
+		return reduction.NarrowsMapping(previous.(*rolemapping.Mapping), settings)
 	}
 	return storeOf(c.kind).reduces(c.settings, previous) && bytes.Equal(stored.Added(c.kind, c.settings).JSON, stored.Added(c.kind, previous).JSON)
 }

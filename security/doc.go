@@ -31,7 +31,7 @@
 // These manage callers and their credentials:
 //
 //   - Records of any kind, with dry runs: change.go, store.go, store_*.go, rehearsal.go, cutoff.go,
-//     config.go.
+//     config.go, mistakes.go.
 //   - Users and roles: users.go, passwords.go, roles.go, roleuse.go, privileges.go, namesearch.go.
 //   - Service accounts and their tokens: tokens.go, accounts.go, tokenlife.go, renewal.go, addresses.go,
 //     enrollment.go, tokenlist.go, tokensearch.go, tokenscan.go, oldvalues.go, expiredtokens.go, import.go.

@@ -132,7 +132,7 @@ func TestASweepDoesNotLookAtManyRoles(t *testing.T) {
 
 func TestARecheckIsNoLongerThanThoseOfAGuard(t *testing.T) {
 	n := oneNode(t)
-	n.putOrders(t, `{"public": ["/"]}`)
+	n.putOrders(t, `{"mode": "observe"}`)
 	g := n.guardOrders(t)
 	const shortest = len(`{"basis":"","method":"","target":""},`)
 	_, err := g.recheck("", 96<<10/shortest)

@@ -7,6 +7,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/resource"
+	"jeton/internal/rolemapping"
 	"jeton/security/account"
 	"jeton/security/internal/reduction"
 	"jeton/security/internal/stored"
@@ -53,8 +54,9 @@ func admitsNoMore(ctx context.Context, narrow, wide fsm.Restorable) bool {
 		a.Description, a.Challenge = b.Description, b.Challenge // they give no access
 		return reduction.NarrowsService(*b, *a)
 	case narrow.Record.Kind == resource.RoleMappings.Name:
-		a, b := parseMapping(narrow.Record), parseMapping(wide.Record)
-		return a.rule == nil || (b.rule != nil && reduction.Within(a.roles, b.roles) && b.rule.Covers(a.rule))
+		a := stored.Decoded(resource.RoleMappings, new(rolemapping.Mapping), narrow.Record.Fields)
+		b := stored.Decoded(resource.RoleMappings, new(rolemapping.Mapping), wide.Record.Fields)
+		return reduction.NarrowsMapping(b, a)
 	}
 	return false
 }

@@ -9,6 +9,7 @@ import (
 	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/internal/listing"
+	"jeton/security/internal/stored"
 	"jeton/security/trust"
 )
 
@@ -36,6 +37,8 @@ type TrustFilter struct {
 	Issuer  string
 	// UnusedFor, at least 1 h, selects those that were neither used nor created within that time.
 	UnusedFor time.Duration
+	// Exposed selects those that admit workloads which others control.
+	Exposed bool
 }
 
 // Trusts lists the trusts that the caller may see, sorted by account and name. An unknown account
@@ -57,6 +60,7 @@ func (s *Service) Trusts(ctx context.Context, who Identity, f TrustFilter) ([]tr
 		return nil, err
 	}
 	return listing.Trusts(state, f.Account, func(t *fsm.Trust) bool {
-		return (f.Name == "" || t.Name == f.Name) && (f.Issuer == "" || t.Issuer == f.Issuer) && unused(listing.TrustTouched(t)) && visible.has(t.Account)
+		return (f.Name == "" || t.Name == f.Name) && (f.Issuer == "" || t.Issuer == f.Issuer) && unused(listing.TrustTouched(t)) && visible.has(t.Account) &&
+			(!f.Exposed || len(stored.TrustSettings(t).Exposures(issuerOf(state, t.Issuer))) > 0)
 	}), nil
 }

@@ -109,10 +109,10 @@ Content-Type: application/json
 PUT /_security/service/apps/worker/credential/trust/main
 Content-Type: application/json
 
-{"issuer":"github","claims":{"repository_id":"42","ref":"refs/heads/main"}}
+{"issuer":"github","claims":{"repository_id":"42","ref":"refs/heads/main","event_name":"*"}}
 --- 200
 
-{"created":true,"warnings":["jobs of events that strangers can start, such as [workflow_run] and [issue_comment], match this trust; add [event_name], such as push"]}
+{"created":true,"warnings":["a stranger can start a job of the event [workflow_run]; make sure that the job neither runs their code nor trusts their text"]}
 
 === the explanation of a JWT with a wrong signature and another branch
 POST /_jeton/trust/_explain
@@ -121,7 +121,7 @@ Content-Type: application/json
 {"jwt":"eyJhbGciOiJFZERTQSIsImtpZCI6ImsxIn0.eyJpc3MiOiJodHRwczovL3Rva2VuLmFjdGlvbnMuZ2l0aHVidXNlcmNvbnRlbnQuY29tIiwiYXVkIjoiaHR0cHM6Ly9qZXRvbi5leGFtcGxlIiwiZXhwIjoxNzY3MjIyMzAwLCJyZXBvc2l0b3J5X2lkIjoiNDIiLCJyZWYiOiJyZWZzL2hlYWRzL2RldiJ9.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"}
 --- 200
 
-{"bearer":{"accepted":false,"reason":"…"},"exchange":{"accepted":false,"reason":"…"},"claims":{"/aud":["https://jeton.example"],"/exp":["1767222300"],"/iss":["https://token.actions.githubusercontent.com"],"/ref":["refs/heads/dev"],"/repository_id":["42"]},"issuers":[{"name":"github","problems":["…"]}],"trusts":[{"account":"apps/worker","name":"main","issuer":"github","single_use":false,"matches":false,"claims":[{"name":"ref","expected":"refs/heads/main","actual":["refs/heads/dev"],"matches":false},{"name":"repository_id","expected":"42","actual":["42"],"matches":true}]}],"count":1}
+{"bearer":{"accepted":false,"reason":"…"},"exchange":{"accepted":false,"reason":"…"},"claims":{"/aud":["https://jeton.example"],"/exp":["1767222300"],"/iss":["https://token.actions.githubusercontent.com"],"/ref":["refs/heads/dev"],"/repository_id":["42"]},"issuers":[{"name":"github","problems":["…"]}],"trusts":[{"account":"apps/worker","name":"main","issuer":"github","single_use":false,"matches":false,"claims":[{"name":"event_name","expected":"*","actual":[],"matches":false},{"name":"ref","expected":"refs/heads/main","actual":["refs/heads/dev"],"matches":false},{"name":"repository_id","expected":"42","actual":["42"],"matches":true}]}],"count":1}
 
 === a service whose requests are explained and checked
 PUT /_jeton/service/shop/invoices

@@ -27,10 +27,11 @@ type Facts struct {
 	Guards   service.Guards  `json:"guards,omitzero"`
 	Fleet    fleet.List      `json:"fleet,omitzero"`
 
-	Tokens       Tokens             `json:"tokens,omitzero"`
-	Issuers      []trust.IssuerInfo `json:"issuers,omitempty"`
-	UnusedTrusts int                `json:"unused_trusts,omitempty"`
-	RoleMappings RoleMappings       `json:"role_mappings,omitzero"`
+	Tokens        Tokens             `json:"tokens,omitzero"`
+	Issuers       []trust.IssuerInfo `json:"issuers,omitempty"`
+	UnusedTrusts  int                `json:"unused_trusts,omitempty"`
+	ExposedTrusts []string           `json:"exposed_trusts,omitempty"`
+	RoleMappings  RoleMappings       `json:"role_mappings,omitzero"`
 	// SharedNames has the file tokens that have the name of a replicated token.
 	SharedNames Sample[SharedName] `json:"shared_token_names,omitzero"`
 	// UnenforcedBudget is the size of the budgets if they only warn.

@@ -178,7 +178,7 @@ func serviceTroubles(now time.Time) []Facts {
 	return []Facts{
 		{Calls: service.Summary{Refusals: []reason.Refusal{refusal(0, manyRefusals), refusal(0, 1), refusal(time.Hour, 0)}}},
 		{
-			Services: []Service{{Name: "shop/a", Observed: true}, {Name: "shop/b", Public: true}, {Name: "shop/c", AutoTLS: true}, {Name: "shop/d"}},
+			Services: []Service{{Name: "shop/a", Observed: true}, {Name: "shop/b", Public: true}, {Name: "shop/c", AutoTLS: true}, {Name: "shop/d", Misleading: true}},
 			Calls:    service.Summary{Services: []service.Traffic{{Service: "shop/c", LastSeen: 1}}},
 			Fleet:    fleet.List{Instances: []fleet.Instance{}, CompleteSince: 1},
 		},
@@ -189,6 +189,7 @@ func recordTroubles(now time.Time) []Facts {
 	facts := Facts{
 		Issuers:          []trust.IssuerInfo{{Name: "ci", Keys: trust.KeysStatus{State: trust.Failing}}, {Name: "cd", Keys: trust.KeysStatus{State: trust.Missing}}},
 		UnusedTrusts:     1,
+		ExposedTrusts:    []string{"shop/web/main"},
 		RoleMappings:     RoleMappings{Open: []string{"all"}, Doubtful: []string{"staff"}},
 		UnenforcedBudget: 1,
 		DisabledEarlier:  []string{"oidc:ann"},

@@ -16,7 +16,7 @@ type State string
 // The states.
 const (
 	NoGuard  State = "no-guard" // its last guard has vanished, or has stopped although it has tls: auto
-	Degraded State = "degraded" // one of its guards, its url or its outage time needs attention
+	Degraded State = "degraded" // one of its guards, its url, a rule or its outage time needs attention
 	Refusing State = "refusing" // it has just refused a known caller
 	Observed State = "observed"
 	Public   State = "public"
@@ -55,6 +55,8 @@ type Service struct {
 	Observed bool   `json:"observed,omitempty"`
 	Public   bool   `json:"public,omitempty"`
 	AutoTLS  bool   `json:"auto_tls,omitempty"`
+	// Misleading is set if a rule seems to keep out callers who get in.
+	Misleading bool `json:"misleading,omitempty"`
 
 	// The console also lists these.
 	Description, Outage string `json:"-"`
@@ -63,7 +65,8 @@ type Service struct {
 
 // ServiceOf returns the facts in a service's settings.
 func ServiceOf(name string, settings service.Service) Service {
-	return Service{name, settings.Mode == service.Observe, servicelint.OpenPath(settings) != "", settings.TLS == service.AutoTLS, settings.Description, settings.Outage, len(settings.Allow)}
+	return Service{name, settings.Mode == service.Observe, servicelint.OpenPath(settings) != "", settings.TLS == service.AutoTLS,
+		servicelint.MisleadingRules(settings) != nil, settings.Description, settings.Outage, len(settings.Allow)}
 }
 
 // activity is what the calls, the guards and the fleet say about one service.
@@ -153,7 +156,11 @@ func (a *assessment) judge() func(Service) Verdict {
 func (a *assessment) checkServices() {
 	names := map[State][]string{}
 	var unnamed group
+	var misleading []string
 	for _, s := range a.Services {
+		if s.Misleading {
+			misleading = append(misleading, s.Name)
+		}
 		state := a.baseVerdict(s).State
 		names[state] = append(names[state], s.Name)
 		if a.activity[s.Name].broken != "" && !slices.ContainsFunc(a.Fleet.Findings, func(f fleet.Finding) bool { return f.Service == s.Name && !f.Note }) {
@@ -167,6 +174,12 @@ func (a *assessment) checkServices() {
 			Title:  subject(all, "has", "have") + " no guard",
 			Cause:  "no guard is connected for these services, whose callers need a guard because of tls: auto: " + SomeOf(all),
 			Remedy: "start 'jeton guard' with --tls auto, or delete a service that is no longer needed"})
+	}
+	if misleading != nil {
+		a.add(Finding{Code: "rule_misleading", Severity: Warning, state: Degraded, Services: misleading, Page: "services",
+			Title:  subject(misleading, "has", "have") + " a misleading rule",
+			Cause:  "services with a rule that is named like a denial, or whose path is public: " + SomeOf(misleading),
+			Remedy: "correct those rules; see", Command: a.Command("jeton service show", "", misleading[0])})
 	}
 	a.reportUnprotected(names)
 }

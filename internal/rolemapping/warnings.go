@@ -16,32 +16,53 @@ const maxWarnings = 10
 // Warnings returns what a person should know about a valid mapping.
 func (m *Mapping) Warnings() []string { return m.WarningsAt(person.Provider{}) }
 
-// WarningsAt adds to Warnings what follows from the provider's settings.
-func (m *Mapping) WarningsAt(provider person.Provider) (warnings []string) {
+// WarningsAt adds to Warnings what follows from the provider's settings. A stored mapping can have mistakes.
+func (m *Mapping) WarningsAt(provider person.Provider) []string {
+	warnings := append(m.Mistakes(provider), m.collect(func(r *Rule, excepted bool) []string {
+		return []string{r.fieldWarning(excepted), r.providerWarning(provider, excepted)}
+	})...)
+	if m.MatchesEverybody() && !isPublic(provider) {
+		warnings = slices.Insert(warnings, 0, everybody)
+	}
+	if len(warnings) > maxWarnings {
+		return append(warnings[:maxWarnings], "further warnings about this role mapping are left out")
+	}
+	return warnings
+}
+
+const everybody = "the [rules] match everybody who can sign in at the provider, unless an [except] keeps them out; " +
+	"at a public provider such as Google, that is anybody in the world, so require a group, a name or a claim"
+
+const google, gitLab = "https://accounts.google.com", "https://gitlab.com"
+
+// isPublic reports whether anybody can create an account at the provider.
+func isPublic(p person.Provider) bool { return p.Issuer == google || p.Issuer == gitLab }
+
+// Mistakes returns what no write may introduce. A mistake has the same text in every version of a mapping.
+func (m *Mapping) Mistakes(provider person.Provider) (mistakes []string) {
+	if isPublic(provider) && m.MatchesEverybody() {
+		mistakes = append(mistakes, everybody)
+	}
+	return append(mistakes, m.collect(func(r *Rule, excepted bool) []string {
+		return slices.Concat([]string{r.contradiction(), r.fieldMistake(excepted)}, r.valueMistakes(provider, excepted), r.luceneWarnings(excepted))
+	})...)
+}
+
+// collect returns the distinct messages about the parts of an enabled mapping's rule.
+func (m *Mapping) collect(examine func(r *Rule, excepted bool) []string) (messages []string) {
 	rule, err := Parse(m.Rules)
 	if err != nil || !m.Enabled {
 		return nil
 	}
-	if rule.matchesStrangers() {
-		warnings = append(warnings, "the [rules] match everybody who can sign in at the provider, unless an [except] keeps them out; "+
-			"at a public provider such as Google, that is anybody in the world, so require a group, a name or a claim")
-	}
+	seen := map[string]bool{"": true}
 	rule.walk(false, func(r *Rule, excepted bool) {
-		found := []string{r.contradiction()}
-		if r.op == opField {
-			found = append(r.valueWarnings(), r.fieldWarning(excepted), r.providerWarning(provider, excepted))
-			found = append(found, r.luceneWarnings(excepted)...)
-		}
-		for _, warning := range found {
-			if warning != "" && len(warnings) <= maxWarnings && !slices.Contains(warnings, warning) {
-				warnings = append(warnings, warning)
+		for _, message := range examine(r, excepted) {
+			if !seen[message] {
+				seen[message], messages = true, append(messages, message)
 			}
 		}
 	})
-	if len(warnings) > maxWarnings {
-		warnings[maxWarnings] = "further warnings about this role mapping are left out"
-	}
-	return warnings
+	return messages
 }
 
 // MatchesEverybody reports whether signing in at the provider can be enough to get the mapping's roles.
@@ -91,27 +112,37 @@ func (r *Rule) matchesStrangers() bool {
 // path matches the name of a claim that is probably a way into an object, as opposed to a URL.
 var path = regexp.MustCompile(`^[\w-]+(\.[\w-]+)+$`)
 
+// never begins a message about a field that no person has.
+func (f field) never(excepted bool) string {
+	if excepted {
+		return "an [except] with the field " + shown(cmp.Or(f.claim, f.name)) + " keeps everybody out"
+	}
+	return "the field " + shown(cmp.Or(f.claim, f.name)) + " matches nobody"
+}
+
+func (r *Rule) fieldMistake(excepted bool) string {
+	switch f := r.field; {
+	case f.name == dn:
+		return f.never(excepted) + ", because people from the provider have none; the names of LDAP groups are in [groups]"
+	case slices.Contains(person.ProtocolClaims, f.claim):
+		return f.never(excepted) + ", because that claim describes a token, and Jeton does not keep it"
+	case spelling.Common(f.claim) != "":
+		return "the field " + shown(f.claim) + " probably matches nobody: " + spelling.Common(f.claim)
+	}
+	return ""
+}
+
+// fieldWarning is about fields that are right if the provider sends such a claim.
 func (r *Rule) fieldWarning(excepted bool) string {
 	f := r.field
 	the := "the field " + shown(cmp.Or(f.claim, f.name))
-	never := the + " matches nobody"
-	if excepted {
-		never = "an [except] with " + the + " keeps everybody out"
-	}
 	switch pointer, isPointer := strings.CutPrefix(f.claim, "/"); {
 	case r.null && !excepted:
 		return "null in " + the + " gives the roles to people without a value, and a person can hide a claim by removing a scope; require a value instead"
-	case f.name == dn:
-		return never + ", because people from the provider have none; the names of LDAP groups are in [groups]"
-	case slices.Contains(person.ProtocolClaims, f.claim):
-		return never + ", because that claim describes a token, and Jeton does not keep it"
 	case isPointer:
-		return never + " unless a claim has that name; for a nested claim, write " + NestedField(strings.ReplaceAll(pointer, "/", "."))
+		return f.never(excepted) + " unless a claim has that name; for a nested claim, write " + NestedField(strings.ReplaceAll(pointer, "/", "."))
 	case path.MatchString(f.claim) && !f.nested && !excepted:
 		return the + " gives no role if that claim is nested; write " + NestedField(f.claim) + ", or give --claim the name with a leading dot"
-	}
-	if advice := spelling.Common(f.claim); advice != "" {
-		return the + " probably matches nobody: " + advice
 	}
 	return ""
 }
@@ -120,9 +151,10 @@ var (
 	expressionWithoutSlashes = regexp.MustCompile(`^\^|\.[*+]$|^\.[*+]|^\([^()]+\|[^()]+\)$`)
 	dottedWildcard           = regexp.MustCompile(`^[\w-]+(\.[\w-]+)+\.\*$`) // such as com.example.*
 	pathWithSlash            = regexp.MustCompile(`^(/[\w-]+){2,}/$`)
+	anyTopGroup              = regexp.MustCompile(`^[^/]*\*`)
 )
 
-func (r *Rule) valueWarnings() (warnings []string) {
+func (r *Rule) valueMistakes(provider person.Provider, excepted bool) (mistakes []string) {
 	for _, p := range r.patterns {
 		advice := ""
 		switch _, _, isPrincipal := person.Parse(p.text); {
@@ -131,6 +163,8 @@ func (r *Rule) valueWarnings() (warnings []string) {
 			advice = "the final slash makes it a regular expression, so remove that slash from a group's path"
 		case isExpression(p.text):
 			advice = spelling.Common(strings.Trim(p.text, "/^$"))
+		case provider.Issuer == gitLab && r.field.name == Groups && !excepted && anyTopGroup.MatchString(p.text):
+			mistakes = append(mistakes, r.field.noun(p.value)+" matches groups that anybody can create at gitlab.com: give the top-level group's whole name")
 		case p.text == "":
 			advice = "it is empty"
 		case strings.HasPrefix(p.text, "@") && (r.field.name == Username || r.field.claim == "email"):
@@ -139,14 +173,16 @@ func (r *Rule) valueWarnings() (warnings []string) {
 			advice = "give the name without oidc: and the ID, or use the field " + ClaimField("sub")
 		case expressionWithoutSlashes.MatchString(p.text) && !dottedWildcard.MatchString(p.text):
 			advice = "put a regular expression between slashes"
+		case spelling.Common(p.text) == "" && spelling.List(p.text) != "":
+			advice = spelling.List(p.text) + ", or put the value between slashes if it is one name"
 		default:
-			advice = cmp.Or(spelling.Common(p.text), spelling.List(p.text))
+			advice = spelling.Common(p.text)
 		}
 		if advice != "" {
-			warnings = append(warnings, r.field.noun(p.value)+" probably matches nobody: "+advice)
+			mistakes = append(mistakes, r.field.noun(p.value)+" probably matches nobody: "+advice)
 		}
 	}
-	return warnings
+	return mistakes
 }
 
 var (
@@ -164,7 +200,7 @@ func (r *Rule) providerWarning(p person.Provider, excepted bool) string {
 		return "the field [iss] matches nobody, because the setting op.issuer is " + shown(p.Issuer)
 	case f.name == Groups && excepted && (entra.MatchString(p.Issuer) || okta.MatchString(p.Issuer)):
 		return "this provider sends only the groups that you select there, so [except] excludes nobody by any other group; list the groups that are allowed instead"
-	case f.name == Groups && p.Issuer == "https://accounts.google.com" && p.GroupClaim == Groups:
+	case f.name == Groups && p.Issuer == google && p.GroupClaim == Groups:
 		return "the field [groups] matches nobody, because Google sends no groups; map addresses instead"
 	case (f.name == Username || f.claim == "email") && entra.MatchString(p.Issuer) && !p.TrustEmail &&
 		slices.ContainsFunc(r.patterns, func(p pattern) bool { return strings.Contains(p.text, "@") }):

@@ -53,10 +53,10 @@ func newlyPublic(before, after service.Service) (warnings []string) {
 	if OpenPath(after) != "" { // Warnings says more
 		return nil
 	}
-	public, texts := parsed(before.Public), slices.Sorted(slices.Values(before.Public))
-	for i, path := range parsed(after.Public) {
-		if _, same := slices.BinarySearch(texts, after.Public[i]); !same && !public.cover(path) {
-			warnings = append(warnings, "the path "+shown(after.Public[i])+" becomes public: anybody can call it and everything below it, with any method")
+	public, texts := indexed(before.Public), slices.Sorted(slices.Values(before.Public))
+	for _, path := range after.Public {
+		if _, same := slices.BinarySearch(texts, path); !same && !public.cover(path) {
+			warnings = append(warnings, "the path "+shown(path)+" becomes public: anybody can call it and everything below it, with any method")
 		}
 	}
 	return warnings

@@ -1,5 +1,5 @@
-// Package servicelint warns about valid settings of a service that are probably not meant: those that
-// take its protection away, and those that match nothing. It reads no state.
+// Package servicelint finds the mistakes in valid settings of a service: those that admit more than they say,
+// and those that match nothing. It also warns about changes that take protection away. It reads no state.
 package servicelint
 
 import (
@@ -46,36 +46,55 @@ func OpenWarning(s service.Service) string {
 	return ""
 }
 
-// Warnings returns those about the settings, apart from their mode.
-func Warnings(s service.Service) (warnings []string) {
-	open := OpenWarning(s)
-	if open != "" {
-		warnings = append(warnings, open)
+// Warnings returns those about the settings, apart from their mode. A stored service can have mistakes.
+func Warnings(s service.Service) []string { return limited(doubts(s)) }
+
+// Mistakes returns what no write may introduce. A mistake has the same text in every version of a service.
+func Mistakes(s service.Service) []string {
+	// A service may have its own methods, which have no other spelling.
+	return slices.DeleteFunc(doubts(s), func(doubt string) bool { return strings.HasSuffix(doubt, spelling.UnknownMethod) })
+}
+
+func doubts(s service.Service) (found []string) {
+	if open := OpenWarning(s); open != "" {
+		found = append(found, open+"; list only the paths that need none, or choose the mode observe")
 	}
 	if u, err := url.Parse(s.URL); err == nil && (u.Hostname() == "0.0.0.0" || u.Hostname() == "::") {
-		warnings = append(warnings, "[url] has a listen address, which other machines cannot reach: give the host name or address that callers use")
+		found = append(found, "[url] has a listen address, which other machines cannot reach: give the host name or address that callers use")
 	}
 	if s.URL != "" && service.NormalURL(s.URL) == service.NormalURL(s.Upstream) {
-		warnings = append(warnings, "[url] is the same as [upstream], so callers would bypass the rules: give the address of the guard or the gateway as [url]")
+		found = append(found, "[url] is the same as [upstream], so callers would bypass the rules: give the address of the guard or the gateway as [url]")
 	}
-	warnings = append(warnings, foreign("[public]", s.Public, spelling.Path)...)
-	public := parsed(s.Public)
+	found = slices.Concat(found, MisleadingRules(s), foreign("[public]", s.Public, spelling.Path))
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
 		r, rule := s.Allow[name], "the rule "+shown(name)
-		if denial.MatchString(name) {
-			warnings = append(warnings, rule+" admits its callers, whatever its name says: "+spelling.NoNegations)
-		}
-		if i := slices.IndexFunc(r.Paths, public.coverText); i >= 0 && open == "" {
-			warnings = append(warnings, rule+" does not protect "+shown(r.Paths[i])+", because that path is public")
-		}
-		warnings = slices.Concat(warnings,
+		found = append(found, slices.Concat(
 			foreign(rule, r.Accounts, spelling.Account), foreign(rule, r.Roles, spelling.Role), foreign(rule, r.People, adviseOnPeople),
-			foreign(rule, r.Methods, spelling.Method), foreign(rule, r.Paths, spelling.Path))
-		if len(warnings) > maxWarnings {
-			break
+			foreign(rule, r.Methods, spelling.Method), foreign(rule, r.Paths, spelling.Path))...)
+	}
+	return found
+}
+
+// MisleadingRules returns the mistakes by which a rule seems to keep out callers who get in.
+func MisleadingRules(s service.Service) (mistakes []string) {
+	var public publicPaths
+	if OpenPath(s) == "" { // which says more
+		public = indexed(s.Public)
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
+		r := s.Allow[name]
+		if denial.MatchString(name) {
+			for _, caller := range slices.Concat(r.Accounts, r.Roles, r.People) {
+				mistakes = append(mistakes, "the rule "+shown(name)+" admits "+shown(caller)+", whatever its name says: "+spelling.NoNegations+", under a different name")
+			}
+		}
+		for _, path := range r.Paths {
+			if public.cover(path) {
+				mistakes = append(mistakes, "the rule "+shown(name)+" does not protect "+shown(path)+", because that path is public: narrow [public], or remove the path from the rule")
+			}
 		}
 	}
-	return limited(warnings)
+	return mistakes
 }
 
 // adviseOnPeople also recognizes the name of a person, which the key seems to ask for.
@@ -107,25 +126,3 @@ func limited(warnings []string) []string {
 
 // shown puts a value in brackets, by which apply finds its line.
 func shown(value string) string { return fmt.Sprintf("[%.100s]", safetext.Redact(value)) }
-
-type paths []service.Path
-
-func parsed(texts []string) paths {
-	all := make(paths, len(texts))
-	for i, text := range texts {
-		all[i], _ = service.ParsePath(text) // CheckForm has accepted it
-	}
-	return all
-}
-
-// cover reports whether one of the patterns covers every request that the other does.
-// It tries only the first ones, because a team could otherwise keep a node busy with thousands of long paths.
-func (patterns paths) cover(other service.Path) bool {
-	const maxCompared = 100
-	return slices.ContainsFunc(patterns[:min(len(patterns), maxCompared)], func(pattern service.Path) bool { return pattern.Covers(other) })
-}
-
-// coverText is cover for a path that is not parsed yet. Without patterns, it need not be.
-func (patterns paths) coverText(text string) bool {
-	return len(patterns) > 0 && patterns.cover(parsed([]string{text})[0])
-}

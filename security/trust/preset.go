@@ -33,9 +33,16 @@ type platform struct {
 	// identities are the conditions that limit a trust to one owner; the first match counts.
 	identities []identity
 	advice     string // names such conditions
-	// warn returns the platform's warnings about a valid trust; nil if it has none.
-	warn func(claims map[string]string) []string
+	// event is the claim that says what started a job. A new trust must state it.
+	event event
+	// exposures and warn return the platform's further mistakes and warnings about a valid trust; nil if it has none.
+	exposures, warn func(claims map[string]string) []string
 }
+
+// event is a claim, with examples of its values that others can cause.
+type event struct{ claim, examples string }
+
+var actionsEvent = event{"event_name", "[issue_comment] and [workflow_run]"}
 
 // identity is a form of condition that no stranger can meet.
 type identity struct {
@@ -73,6 +80,7 @@ var platforms = map[string]platform{
 			{"enterprise", exact, "enterprise_id"},
 		},
 		advice: "add [repository_id] or [repository_owner_id] with an exact value",
+		event:  actionsEvent,
 		warn:   warnActions,
 	},
 	Forgejo: {
@@ -88,6 +96,7 @@ var platforms = map[string]platform{
 			{"repository_owner", exact, "repository_owner_id"},
 		},
 		advice: "add [repository_id] or [repository_owner_id] with an exact value, or [repository] if its JWTs have no ids",
+		event:  actionsEvent,
 		warn:   warnActions,
 	},
 	GitLab: {
@@ -105,8 +114,10 @@ var platforms = map[string]platform{
 			{"namespace_path", ownerOrPath, "namespace_id"},
 			{"job_namespace_path", ownerOrPath, "job_namespace_id"},
 		},
-		advice: "add [project_id] or [namespace_id] with an exact value",
-		warn:   warnGitLab,
+		advice:    "add [project_id] or [namespace_id] with an exact value",
+		event:     event{"pipeline_source", "[merge_request_event]"},
+		exposures: gitLabExposures,
+		warn:      warnGitLab,
 	},
 	// A cluster and a trust domain have one owner, who also controls their names.
 	Kubernetes: {
@@ -178,8 +189,6 @@ func warnActions(claims map[string]string) (warnings []string) {
 	switch fork := workload.ForkEvent; {
 	case claims[fork.Claim] == fork.Pattern:
 		warnings = append(warnings, "a stranger's pull request can start a job of the event ["+fork.Pattern+"]; make sure that the job does not run the pull request's code")
-	case !narrows(claims, "event_name"):
-		warnings = append(warnings, "jobs of events that strangers can start, such as [workflow_run] and [issue_comment], match this trust; add [event_name], such as push")
 	case len(admitted) > 0:
 		warnings = append(warnings, "a stranger can start a job of the event ["+admitted[0]+"]; make sure that the job neither runs their code nor trusts their text")
 	}
@@ -191,19 +200,27 @@ var strangersEvents = strings.Fields(`
 	workflow_run issue_comment issues discussion discussion_comment fork watch gollum check_run check_suite status
 	pull_request pull_request_review pull_request_review_comment`)
 
-func warnGitLab(claims map[string]string) (warnings []string) {
-	switch {
-	case narrows(claims, "ref_path", "ref_protected", "environment") || namesRef(claims["sub"]):
-	case !narrows(claims, "ref"):
-		warnings = append(warnings, "every branch and merge request matches this trust; add [ref_path] or [ref_protected]")
-	case !narrows(claims, "ref_type"):
-		warnings = append(warnings, "[ref] also matches a tag with the branch's name; use [ref_path], such as refs/heads/main")
+// namesGitLabRef reports whether the claims limit a job's ref or environment by more than [ref].
+func namesGitLabRef(claims map[string]string) bool {
+	return narrows(claims, "ref_path", "ref_protected", "environment") || namesRef(claims["sub"])
+}
+
+func warnGitLab(claims map[string]string) []string {
+	if !namesGitLabRef(claims) && !narrows(claims, "ref") {
+		return []string{"every branch and merge request matches this trust; add [ref_path] or [ref_protected]"}
+	}
+	return nil
+}
+
+func gitLabExposures(claims map[string]string) (exposures []string) {
+	if !namesGitLabRef(claims) && narrows(claims, "ref") && claims["ref_type"] == "" {
+		exposures = append(exposures, "[ref] also matches a tag with the branch's name; use [ref_path], such as refs/heads/main")
 	}
 	if narrows(claims, "job_project_id", "job_project_path", "job_namespace_id", "job_namespace_path") &&
 		!narrows(claims, "project_id", "project_path", "namespace_id", "namespace_path", "sub") {
-		warnings = append(warnings, "a merge request from a fork can match the claims that begin with job_; add [project_id]")
+		exposures = append(exposures, "a merge request from a fork can match the claims that begin with job_; add [project_id]")
 	}
-	return warnings
+	return exposures
 }
 
 func warnKubernetes(claims map[string]string) []string {

@@ -1,9 +1,12 @@
 package trust
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+
+	"jeton/internal/text/safetext"
 )
 
 // sharedIssuer matches the URLs of platforms without a preset that sign the JWTs of all customers.
@@ -16,6 +19,8 @@ var customerClaim = regexp.MustCompile(`(?i)(^|[^a-z])(org|organi[sz]ation|owner
 // labels are the words in a subject that are the same for all customers.
 var labels = strings.Fields(`organization organisation org orgs owner tenant tenants customer account accounts team user users
 	project projects workspace pipeline deployment pulumi deploy environments`)
+
+const allCustomers = "this trust admits strangers: all customers of the platform share this issuer"
 
 // warnOtherCustomers returns a warning if the conditions leave the customer open, or else "".
 func warnOtherCustomers(issuerURL string, claims map[string]string) string {
@@ -31,7 +36,8 @@ func warnOtherCustomers(issuerURL string, claims map[string]string) string {
 	}
 	switch {
 	case sharedIssuer.MatchString(issuerURL):
-		return "this trust admits strangers: all customers of the platform share this issuer, and no claim names you" + advice
+		// With the conditions in the text, wider conditions count as a new mistake.
+		return fmt.Sprintf("%s, and nothing in %s names you%s", allCustomers, safetext.Redact(strings.TrimPrefix(fmt.Sprint(claims), "map")), advice)
 	case starred:
 		return "this trust admits strangers if the issuer has other customers, because no claim names you" + advice
 	}

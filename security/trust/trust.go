@@ -32,16 +32,13 @@ const (
 )
 
 // Check returns everything that is wrong with a trust of that name and issuer, apart from its roles.
-// If nothing is, it returns warnings about what the trust admits.
+// If nothing is, it returns warnings about what the trust admits, which include its Mistakes.
 func (t Trust) Check(name string, issuer Issuer) (faults, warnings []string) {
 	if faults = t.CheckForm(name); faults != nil {
 		return faults, nil
 	}
 	issuer = issuer.WithDefaults()
-	claims := make(map[string]string, len(t.Claims))
-	for name, value := range t.Claims {
-		claims[plainName(name)] = value
-	}
+	claims := t.plainClaims()
 	if strings.HasPrefix(issuer.URL, "spiffe:") && !strings.HasPrefix(claims["sub"], issuer.URL+"/") {
 		return []string{fmt.Sprintf("a trust of issuer [%s] needs the claim [sub] in the form %s/PATH", t.Issuer, issuer.URL)}, nil
 	}
@@ -56,11 +53,43 @@ func (t Trust) Check(name string, issuer Issuer) (faults, warnings []string) {
 	if !ok {
 		return []string{fmt.Sprintf("this trust would admit strangers: none of its claims limits it to one owner's workloads at issuer [%s]; %s", t.Issuer, p.advice)}, nil
 	}
-	warnings = slices.Concat(nearMisses(claims), mistakes(issuer.Platform(), claims), id.warnings())
+	warnings = append(t.Mistakes(issuer), id.warnings()...)
 	if p.warn != nil {
 		warnings = append(warnings, p.warn(claims)...)
 	}
 	return nil, warnings
+}
+
+// Mistakes returns what no write may introduce into a valid trust. A mistake has the same text in every version of it.
+func (t Trust) Mistakes(issuer Issuer) []string {
+	claims := t.plainClaims()
+	return slices.Concat(t.Exposures(issuer), nearMisses(claims), mistakes(issuer.Platform(), claims))
+}
+
+// Exposures returns the mistakes by which a trust admits workloads that others control.
+func (t Trust) Exposures(issuer Issuer) (exposures []string) {
+	claims := t.plainClaims()
+	p, known := platforms[issuer.Platform()]
+	if !known && sharedIssuer.MatchString(issuer.URL) {
+		_, warnings := checkOnUnknownPlatform(issuer.URL, claims)
+		return slices.DeleteFunc(warnings, func(warning string) bool { return !strings.HasPrefix(warning, allCustomers) })
+	}
+	if p.event.claim != "" && claims[p.event.claim] == "" {
+		exposures = append(exposures, fmt.Sprintf("jobs that strangers can start, such as %s, match this trust of issuer [%s]: add the claim %s=push, or %[3]s=* for every event",
+			p.event.examples, t.Issuer, p.event.claim))
+	}
+	if p.exposures != nil {
+		exposures = append(exposures, p.exposures(claims)...)
+	}
+	return exposures
+}
+
+func (t Trust) plainClaims() map[string]string {
+	claims := make(map[string]string, len(t.Claims))
+	for name, value := range t.Claims {
+		claims[plainName(name)] = value
+	}
+	return claims
 }
 
 // CheckForm is the part of Check that needs no issuer.

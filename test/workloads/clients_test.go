@@ -18,7 +18,7 @@ import (
 func TestUnchangedClientsGetNarrowTokens(t *testing.T) {
 	t.Parallel()
 	s, github, dir := newSite(t), testissuer.New(t), t.TempDir()
-	s.admit(t, account, discovered(trust.GitHub, github), `{"repository_id":"42","ref":"refs/heads/main"}`)
+	s.admit(t, account, discovered(trust.GitHub, github), `{"repository_id":"42","event_name":"push","ref":"refs/heads/main"}`)
 	jwt, scope := github.Sign(github.GitHub(audience)), []string{"read"}
 	onlyReads := func(t *testing.T, token string) {
 		t.Helper()

@@ -62,7 +62,7 @@ func jobTokens(s shop) {
 	issuer, jwt := testissuer.Offline("https://token.actions.githubusercontent.com", "ES256"), filepath.Join(s.TempDir(), "jwt")
 	s.put("/_cluster/settings", `{"persistent":{"oauth.issuer":"`+audience+`"}}`)
 	s.put("/_jeton/issuer/github", `{"preset":"github","jwks":`+string(issuer.JWKS())+`}`)
-	s.admin().Must("trust", "create", "shop/web/main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "ref=refs/heads/main")
+	s.admin().Must("trust", "create", "shop/web/main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "event_name=push", "--claim", "ref=refs/heads/main")
 	testkit.WriteFile(s.T, jwt, issuer.Sign(issuer.GitHub(audience)))
 
 	tokens := make(chan string, 2)

@@ -176,7 +176,7 @@ func workload(s shop) {
 	issuer, file := testissuer.Offline("https://token.actions.githubusercontent.com", "ES256"), filepath.Join(s.TempDir(), "jwt")
 	s.put("/_cluster/settings", `{"persistent":{"oauth.issuer":"`+audience+`"}}`)
 	s.put("/_jeton/issuer/github", `{"preset":"github","jwks":`+string(issuer.JWKS())+`}`)
-	s.admin().Must("trust", "create", "shop/web/main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "ref=refs/heads/main")
+	s.admin().Must("trust", "create", "shop/web/main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "event_name=push", "--claim", "ref=refs/heads/main")
 	s.must(os.WriteFile(file, []byte("\ufeff"+issuer.Sign(issuer.GitHub(audience))+"\r\n"), 0o600))
 	service, _ := s.guarded(describe, "")
 	s.get(s.start(service+"=0", "--jwt-file", file).Ready()).want(http.StatusOK, "", "Remote-User: shop/web")

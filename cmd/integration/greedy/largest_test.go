@@ -51,8 +51,8 @@ func largestToken() string {
 }
 
 func mostClaims() map[string]string {
-	claims := map[string]string{"repository_id": "42"}
-	for range 31 {
+	claims := map[string]string{"repository_id": "42", "event_name": "push"}
+	for range 30 {
 		claims[padded(256)] = padded(1024)
 	}
 	return claims

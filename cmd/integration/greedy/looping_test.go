@@ -54,7 +54,7 @@ func TestALoopingAccountLocksOutOnlyItself(t *testing.T) {
 		}
 
 		p.on("PUT " + accountPath).must(request{account: "pay", body: encode(object{"roles": roles[:1]})})
-		p.on("PUT " + trustPath).must(request{account: "pay", body: encode(object{"issuer": usual, "claims": object{"repository_id": "42", "ref": g.namespace}})})
+		p.on("PUT " + trustPath).must(request{account: "pay", body: encode(object{"issuer": usual, "claims": object{"repository_id": "42", "event_name": "push", "environment": g.namespace}})})
 		for way, a := range g.tryEveryLogin(t, "pay", p.newToken("pay", usual)) {
 			if a.Status != http.StatusOK {
 				t.Errorf("the innocent account, with %s: %d %.400s", way, a.Status, gist(a))

@@ -158,7 +158,7 @@ var rows = map[string]row{
 	}),
 	"POST /_console/create-trust": fills(func(*player) request { return request{form: trustForm(unique())} }),
 	"POST /_console/change-trust": fills(func(p *player) request {
-		return request{form: trustForm(p.given(trustPath, `{"issuer":"`+usual+`","claims":{"repository_id":"7"}}`))}
+		return request{form: trustForm(p.given(trustPath, `{"issuer":"`+usual+`","claims":{"repository_id":"7","event_name":"push"}}`))}
 	}),
 	"POST /_console/create-service": fills(func(p *player) request { return request{form: serviceForm(p.named(unique()))} }),
 	"POST /_console/change-service": fills(func(p *player) request { return request{form: serviceForm(p.named(p.given(servicePath, `{}`)))} }),

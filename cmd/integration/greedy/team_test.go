@@ -54,7 +54,7 @@ func (w *world) newTeam(t *testing.T) *team {
 	p := g.at(t, "", g.user)
 	p.on("PUT " + accountPath).must(request{body: encode(object{"roles": roles})})
 	g.token = p.newToken(usual, usual)
-	p.on("PUT " + trustPath).must(request{body: encode(object{"issuer": usual, "claims": object{"repository_id": "42", "ref": g.namespace}})})
+	p.on("PUT " + trustPath).must(request{body: encode(object{"issuer": usual, "claims": object{"repository_id": "42", "event_name": "push", "environment": g.namespace}})})
 	p.on("PUT " + servicePath).must(request{body: admitting("")})
 	return g
 }

@@ -81,13 +81,6 @@ var brokenEstates = []brokenEstate{
 		advice:  "enforce them",
 	},
 	{
-		name:     "all paths are public",
-		damage:   typing("service update shop/orders --public /"),
-		severity: finding.Warning, title: "shop/orders has only public paths", state: finding.Public,
-		runbook: "--public PATH",
-		advice:  "jeton service update --public", repair: typing("service update shop/orders --public /healthz"),
-	},
-	{
 		name: "a caller has no rule",
 		damage: func(e *estate) {
 			e.enter("service update shop/orders --remove-rule web")

@@ -35,6 +35,8 @@ func TestAnExcludedPersonGainsNothingByHidingTheirAddress(t *testing.T) {
 		if err := os.WriteFile(file, []byte(doubtfulMappings), 0o600); err != nil {
 			t.Fatal(err)
 		}
+		// The file only narrows this mapping, so its mistake is accepted.
+		c.as(t, admin).Must("role-mapping", "create", "but-contractors", "--role", "superuser", "--group", "developers")
 		for range 2 { // the second run changes nothing, and warns again
 			testkit.WantIn(t, c.as(t, admin).Printed(0, "apply", "-f", file), "mappings.yml:10", "[contractors, interns] probably matches nobody: it looks like a list")
 		}

@@ -193,7 +193,8 @@ func TestTheOwnerOfAServiceSeesWhatARuleForPeopleDoes(t *testing.T) {
 			return s.admin.Printed(wantCode, "apply", "-f", file, "--dry-run")
 		}
 		testkit.WantIn(s.T, plan(0, "{roles: [shop-oncall]}"), "now admits service accounts instead of people", "oidc:ann@example.com#", "would be refused")
-		testkit.WantIn(s.T, plan(0, "{people: [ann@example.com]}"), "lists roles, not names", "may be refused")
+		testkit.WantIn(s.T, plan(1, "{people: [ann@example.com]}"), "lists roles, not names")
+		testkit.WantIn(s.T, plan(0, "{people: [shop-other]}"), "may be refused")
 		testkit.WantIn(s.T, plan(1, "{people: [shop-oncall], accounts: [shop/web]}"), "give the accounts a separate rule")
 		testkit.WantIn(s.T, plan(1, "{people: []}"), "[people] is empty")
 		if out := plan(0, "{people: [shop-oncall, employee]}"); strings.Contains(out, "be refused") {

@@ -67,7 +67,7 @@ func teamOf(account string) []change {
 	return []change{
 		{"/_jeton/service/" + namespace + "/orders", rules},
 		{"/_jeton/service/" + namespace + "/stock", rules},
-		{"/_security/service/" + account + "/credential/trust/main", fmt.Sprintf(`{"issuer":"github","claims":{"repository_id":"42","ref":%q}}`, namespace)},
+		{"/_security/service/" + account + "/credential/trust/main", fmt.Sprintf(`{"issuer":"github","claims":{"repository_id":"42","event_name":"push","environment":%q}}`, namespace)},
 		{"/_security/role/" + namespace, `{"cluster":["monitor"]}`},
 		{"/_security/user/" + namespace, fmt.Sprintf(`{"password_hash":%q,"roles":[%q]}`, passwordHash, namespace)},
 		{"/_security/role_mapping/" + namespace, fmt.Sprintf(`{"enabled":true,"roles":[%q],"rules":{"field":{"groups":%[1]q}}}`, namespace)},

@@ -55,7 +55,7 @@ func skippedInputDeletesNothing(a applying) {
 
 func aMissingValueDeletesNothing(a applying) {
 	a.Has(a.Apply("accounts:\n  blank/a:\n    trusts:\n"), exit.OK, "Applied.")
-	a.Has(a.Apply("accounts: {blank/a: {roles: viewer, trusts: {t: {issuer: github, claims: {repository_id: 1}}}}}"), exit.OK)
+	a.Has(a.Apply("accounts: {blank/a: {roles: viewer, trusts: {t: {issuer: github, claims: {repository_id: 1, event_name: push}}}}}"), exit.OK)
 	for _, value := range []string{"", " ~", " null", "\n      # t: {}"} {
 		file := "accounts:\n  blank/a:\n    trusts:" + value
 		a.Has(a.Apply(file), exit.Failed, "stdin:2: account blank/a", "write `trusts: {}`")
@@ -121,10 +121,10 @@ func aDryRunCountsItsIssuers(a applying) {
 func aTeamTakesRightsAway(a applying) {
 	a.Has(a.Apply(`
 roles: {less-admin: {global: {service_account: {manage: {names: less/*, roles: less-*}}}}}
-accounts: {less/a: {roles: [viewer, editor], trusts: {t: {issuer: github, claims: {repository_id: 1}}}}}`), exit.OK)
+accounts: {less/a: {roles: [viewer, editor], trusts: {t: {issuer: github, claims: {repository_id: 1, event_name: push}}}}}`), exit.OK)
 	team := a.as("less/pipeline", "less-admin")
-	const narrower = "t: {issuer: github, claims: {repository_id: 1, ref: refs/heads/main}}"
-	a.Has(team.Apply("accounts: {less/a: {roles: viewer, trusts: {"+narrower+", new: {issuer: github, claims: {repository_id: 2}}}}}"),
+	const narrower = "t: {issuer: github, claims: {repository_id: 1, event_name: push, ref: refs/heads/main}}"
+	a.Has(team.Apply("accounts: {less/a: {roles: viewer, trusts: {"+narrower+", new: {issuer: github, claims: {repository_id: 2, event_name: push}}}}}"),
 		exit.Failed, "because of 1 error", "trust less/a/new")
 	a.Has(team.Apply("accounts: {less/a: {roles: viewer, trusts: {"+narrower+"}}}"), exit.OK, "2 to update", "Applied.")
 	a.Must("account", "create", "less/b", "--role", "viewer,editor")

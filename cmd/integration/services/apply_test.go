@@ -74,7 +74,7 @@ func TestApply(t *testing.T) {
 		url := nodetest.Start(t, 1).Nodes[0].URL()
 		admin := applying{commandtest.Admin(t, url), url}
 		admin.Must("settings", "set", "oauth.issuer=https://jeton.example")
-		first := "issuers: {github: {preset: github, " + pastedKey() + "}}\naccounts: {first/ci: {trusts: {main: {issuer: github, claims: {repository: acme/ci, ref: refs/heads/main}}}}}"
+		first := "issuers: {github: {preset: github, " + pastedKey() + "}}\naccounts: {first/ci: {trusts: {main: {issuer: github, claims: {repository: acme/ci, event_name: push, ref: refs/heads/main}}}}}"
 		admin.Has(admin.Apply(first), exit.OK, `url: "https://token.actions.githubusercontent.com"`, "warning: stdin:2: trust first/ci/main: [repository] matches by a name")
 		admin.Apply(first).Expect(t, exit.OK, unchanged, "")
 
@@ -119,7 +119,7 @@ accounts:
   drift/ci:
     roles: [viewer, drift, viewer]
     trusts:
-      main: {issuer: github, claims: {repository_id: 42, ref: refs/heads/main}, roles: [viewer, drift]}`
+      main: {issuer: github, claims: {repository_id: 42, event_name: push, ref: refs/heads/main}, roles: [viewer, drift]}`
 	a.Has(a.Apply(file, "--dry-run"), exit.OK, "Plan: 3 to create")
 	a.Has(a.Apply(file, "--check"), exit.Drift, "Plan: 3 to create")
 	a.Has(a.Apply(file), exit.OK, "Plan: 3 to create", "Applied.")
@@ -127,7 +127,7 @@ accounts:
 
 	trust := a.Value("trust", "show", "drift/ci/main", "-o", "json")
 	a.Must("account", "disable", "drift/ci")
-	a.Must("trust", "create", "drift/ci/by-hand", "--issuer", "github", "--claim", "repository_id=7")
+	a.Must("trust", "create", "drift/ci/by-hand", "--issuer", "github", "--claim", "repository_id=7", "--claim", "event_name=push")
 	a.Has(a.Apply("roles: {auditor: {cluster: [read_security]}}"), exit.OK)
 	auditor := a.as("audit/ci", "auditor")
 	a.Has(auditor.Apply(file, "--check"), exit.Drift, "enabled: false -> true", "- trust drift/ci/by-hand")
@@ -147,7 +147,7 @@ accounts:
     trusts:
       everybody: {issuer: github, claims: {ref: refs/heads/main}}
       typo:
-        claims: {repository_id: 42}
+        claims: {repository_id: 42, event_name: push}
         issuer: gitub
   refused/bad name: {}
   elastic/mine: {}
@@ -159,7 +159,7 @@ accounts:
 }
 
 func pruningAsksFirst(a applying) {
-	a.Has(a.Apply("accounts: {prune/a: {}, prune/b: {trusts: {t: {issuer: github, claims: {repository_id: 1}}}}, prune-not/c: {}}"), exit.OK)
+	a.Has(a.Apply("accounts: {prune/a: {}, prune/b: {trusts: {t: {issuer: github, claims: {repository_id: 1, event_name: push}}}}, prune-not/c: {}}"), exit.OK)
 	pruned, kept := a.Value("token", "create", "prune/b/old"), a.Value("token", "create", "prune-not/c/t")
 	dir := a.TempDir()
 	testkit.WriteFile(a.T, filepath.Join(dir, "a.yml"), "accounts: {prune/a: {}}")
@@ -209,7 +209,7 @@ accounts:
 	}
 	team.Apply(exported, "--prune").Expect(a.T, exit.OK, unchanged, "")
 
-	const trusts = "trusts: {main: {issuer: github, claims: {repository_id: 42, ref: refs/heads/main}}}"
+	const trusts = "trusts: {main: {issuer: github, claims: {repository_id: 42, event_name: push, ref: refs/heads/main}}}"
 	a.Has(team.Apply(`
 roles: {team-more: {}}
 issuers: {mine: {preset: gitlab, `+pastedKey()+`}}
@@ -225,7 +225,7 @@ accounts:
 }
 
 func aFailureIsRepeated(a applying) {
-	const file = "roles: {half: {}}\naccounts: {half/a: {trusts: {t: {issuer: github, claims: {repository_id: 1, ref: refs/heads/main}}}}, half/b: {}}"
+	const file = "roles: {half: {}}\naccounts: {half/a: {trusts: {t: {issuer: github, claims: {repository_id: 1, event_name: push, ref: refs/heads/main}}}}, half/b: {}}"
 	var both sync.WaitGroup
 	both.Add(2)
 	broken := a.through(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
@@ -264,7 +264,7 @@ func noUpdateIsLost(a applying) {
 		"role race":      "roles: {race: {description: %s}}",
 		"issuer race":    "issuers: {race: {preset: gitlab, audience: %s, " + pastedKey() + "}}",
 		"account race/a": "accounts: {race/a: {description: %s}}",
-		"trust race/b/t": "accounts: {race/b: {trusts: {t: {issuer: github, claims: {repository_id: 1, ref: %s}}}}}",
+		"trust race/b/t": "accounts: {race/b: {trusts: {t: {issuer: github, claims: {repository_id: 1, event_name: push, environment: %s}}}}}",
 	} {
 		for _, action := range []string{"create", "update"} {
 			theirs := fmt.Sprintf(form, "their-"+action)
@@ -276,7 +276,7 @@ func noUpdateIsLost(a applying) {
 }
 
 func manyAccounts(a applying) {
-	file := "x-trusts: &trusts {t: {issuer: github, claims: {repository_id: 1, ref: refs/heads/main}}}\n" + accountsFile("many", 300, "trusts: *trusts")
+	file := "x-trusts: &trusts {t: {issuer: github, claims: {repository_id: 1, event_name: push, ref: refs/heads/main}}}\n" + accountsFile("many", 300, "trusts: *trusts")
 	a.Has(a.Apply(file), exit.OK, "Plan: 600 to create")
 	a.Apply(file).Expect(a.T, exit.OK, unchanged, "")
 }

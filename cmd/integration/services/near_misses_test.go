@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/commandtest"
+	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/resource"
 	"jeton/internal/testing/testkit"
 )
@@ -83,8 +84,10 @@ func TestANearMissIsNamedOnceAtItsLine(t *testing.T) {
 		w := commandtest.NewOperator(t).WithAccounts("shop/web")
 		const file = "accounts:\n  shop/api:\n    roles: ['${ROLE}']\nservices:\n  shop/carts:\n    public: [\"/docs\\u200b\"]\n" +
 			"    allow:\n      web:\n        accounts: [shop/web]\n        paths: ['/carts\u00a0']\n"
+		w.Has(w.Apply(file), exit.Failed, "service shop/carts", "U+200B", "U+00A0, a no-break space")
+		account, _, _ := strings.Cut(file, "services:")
 		for range 2 { // the second run changes nothing
-			warnsOnce(t, w, w.Apply(file), ":3: account shop/api: the value [${ROLE}]", "U+200B", ":10: service shop/carts", "U+00A0, a no-break space")
+			warnsOnce(t, w, w.Apply(account), ":3: account shop/api: the value [${ROLE}]")
 		}
 		warnsOnce(t, w, w.Do("account create shop/cron --role", "'read'"), "the quotes around it")
 	})

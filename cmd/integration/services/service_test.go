@@ -109,7 +109,7 @@ func TestTheURLOfAServiceIsNeverTakenForThatOfTheNode(t *testing.T) {
 
 		w.Terminal = w.With("JETON_URL=" + backend.URL)
 		w.Prints(w.Do("service create shop/b --service-url", backend.URL), exit.Usage, "--node-url")
-		w.Prints(w.Do("service create shop/a --replace --upstream", backend.URL, "--node-url", node), exit.OK, "was merged with its previous settings")
+		w.Prints(w.Do("service create shop/a --replace --upstream", "http://127.0.0.1:8080", "--node-url", node), exit.OK, "was merged with its previous settings")
 		w.FollowAdvice(w.Do("service show shop/c --url", node).Stderr)
 		w.Prints(w.Do("service list --node-url", node), exit.OK, "shop/a enforce 0 "+backend.URL, "shop/c enforce 0 - -")
 		w.Prints(w.Do("service create shop/d --node-url", "orders.example"), exit.Usage, "that flag is --node-url")

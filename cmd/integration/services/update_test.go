@@ -37,10 +37,10 @@ func commandsLoseNoUpdate(a applying) {
 	a.Has(run(a, "account show racing/ci -o json"), exit.OK, `"mine"`, `"enabled": false`)
 
 	for _, account := range []string{"racing/ci", "elastic/fleet-server"} {
-		a.Has(run(a, "trust create "+account+"/t --issuer github --claim repository_id=1"), exit.OK)
+		a.Has(run(a, "trust create "+account+"/t --issuer github --claim repository_id=1 --claim event_name=push"), exit.OK)
 		a.Has(run(a, "trust create "+account+"/t --replace --description first"), exit.OK, "was merged with its previous settings")
 	}
-	a.Has(run(after("trust create racing/ci/t --replace --claim repository_id=2"), "trust create racing/ci/t --replace --description mine"), exit.OK)
+	a.Has(run(after("trust create racing/ci/t --replace --claim repository_id=2 --claim event_name=push"), "trust create racing/ci/t --replace --description mine"), exit.OK)
 	a.Has(run(a, "trust show racing/ci/t -o json"), exit.OK, `"mine"`, `"repository_id": "2"`)
 
 	a.Has(run(after("issuer create github --replace --audience theirs"), "issuer create github --replace --preset github"), exit.OK)

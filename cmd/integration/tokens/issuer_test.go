@@ -49,13 +49,13 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		done(create, "apps/deploy/main was created\n", "")
 		fails(create, "already exists; change it with")
 		fails("trust create apps/deploy/all --issuer github --claim sub=repo:acme*", "would admit strangers")
-		done("trust create apps/deploy/tags --issuer github --claim repository=acme/shop --claim ref=refs/tags/*", "apps/deploy/tags was created\n", "match [repository_id] too")
+		done("trust create apps/deploy/tags --issuer github --claim repository=acme/shop --claim event_name=push --claim ref=refs/tags/*", "apps/deploy/tags was created\n", "match [repository_id] too")
 		done("trust create apps/deploy/main --replace --role deploy --single-use", "apps/deploy/main was merged with its previous settings\n", "does not have the role deploy")
 
 		const trusts = "" +
 			"TRUST             ISSUER  ROLES        LAST USED  CLAIMS\n" +
 			"apps/deploy/main  github  deploy       -          event_name=push ref=refs/heads/main repository_id=42\n" +
-			"apps/deploy/tags  github  (inherited)  -          ref=refs/tags/* repository=acme/shop\n"
+			"apps/deploy/tags  github  (inherited)  -          event_name=push ref=refs/tags/* repository=acme/shop\n"
 		done("trust list", trusts, "")
 		shows("account show apps/deploy", trusts)
 		shows("trust list apps/deploy --unused 90d -o json", `"trusts": []`)

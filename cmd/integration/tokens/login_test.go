@@ -35,7 +35,7 @@ func TestAJobLogsInWithTheJWTOfItsPlatform(t *testing.T) {
 	admin.Must("role", "create", "read")
 	admin.Must("role", "create", "write")
 	admin.Must("account", "create", "apps/deploy", "--role", "read,write")
-	admin.Must("trust", "create", "apps/deploy/main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "ref=refs/heads/main")
+	admin.Must("trust", "create", "apps/deploy/main", "--issuer", "github", "--claim", "repository_id=42", "--claim", "event_name=push", "--claim", "ref=refs/heads/main")
 
 	runner := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer job-token" || r.FormValue("api-version") != "2.0" {

@@ -20,8 +20,8 @@ func TestACheckReadsTheTargetAsItWasSentOverEveryProtocol(t *testing.T) {
 		c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.http.ssl.enabled=true"}})
 		c.Trust(c.CACert())
 		n := c.Nodes[0]
+		story.RestoreServices(t, n, map[string]string{"shop/open": `{"public":["/"]}`})
 		story.Must(t, n, http.MethodPut, servicesPath+"shop/orders", `{"public":["/docs"],"forward_keys":true}`)
-		story.Must(t, n, http.MethodPut, servicesPath+"shop/open", `{"public":["/"]}`)
 		roots := testkit.CertPool(c.CACert())
 		for _, major := range []int{1, 2} {
 			transport := testkit.TLSTransport(t, &tls.Config{RootCAs: roots})
@@ -80,7 +80,7 @@ func TestARestoreGivesNoAccessBackToAService(t *testing.T) {
 			t.Helper()
 			var public []string
 			for _, name := range []string{"changed", "deleted", "later"} {
-				if n.Do(http.MethodGet, "/_jeton/check/shop/"+name+"/", "", anonymously).Status == http.StatusOK {
+				if n.Do(http.MethodGet, "/_jeton/check/shop/"+name+"/docs", "", anonymously).Status == http.StatusOK {
 					public = append(public, name)
 				}
 			}
@@ -88,7 +88,7 @@ func TestARestoreGivesNoAccessBackToAService(t *testing.T) {
 				t.Errorf("public are %q, want %q", got, want)
 			}
 		}
-		const public, withURL = `{"public":["/"]}`, `{"public":["/"],"url":"https://orders.example"}`
+		const public, withURL = `{"public":["/docs"]}`, `{"public":["/docs"],"url":"https://orders.example"}`
 		withoutServices := story.SavedBackup(t, n)
 		put("changed", public)
 		put("deleted", withURL)

@@ -173,7 +173,14 @@ func (g *Gatherer) readIssuers(ctx context.Context) (err error) {
 
 func (g *Gatherer) readTrusts(ctx context.Context) error {
 	unused, err := g.Security.Trusts(ctx, g.Who, security.TrustFilter{UnusedFor: finding.UnusedFor})
+	if err != nil {
+		return err
+	}
 	g.Facts.UnusedTrusts = len(unused)
+	exposed, err := g.Security.Trusts(ctx, g.Who, security.TrustFilter{Exposed: true})
+	for _, t := range exposed {
+		g.Facts.ExposedTrusts = append(g.Facts.ExposedTrusts, t.Account+"/"+t.Name)
+	}
 	return err
 }
 

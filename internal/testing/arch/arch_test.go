@@ -260,7 +260,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/reduction",
-		ours: []string{"security/service", "security/trust", "internal/text/wildcard", "security/workload"},
+		ours: []string{"internal/rolemapping", "security/service", "security/trust", "internal/text/wildcard", "security/workload"},
 	},
 	{
 		pkg:  "security/internal/keyimport",

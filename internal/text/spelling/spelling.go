@@ -99,6 +99,9 @@ var verbs = map[string]string{
 	"DEL": "DELETE", "REMOVE": "DELETE", "DELETECOLLECTION": "DELETE", "OPTION": "OPTIONS",
 }
 
+// UnknownMethod is the advice for a method that resembles no known mistake.
+const UnknownMethod = "it is no known HTTP method, such as GET, POST, PUT, PATCH or DELETE"
+
 // Method returns advice about an HTTP method.
 func Method(value string) string { return withCommon(value, foreignMethod) }
 
@@ -120,5 +123,5 @@ func foreignMethod(value string) string {
 	case len(words) > 1 && slices.Contains(methods, words[0]) && slices.Contains(methods, words[1]):
 		return ownValues
 	}
-	return "it is no known HTTP method, such as GET, POST, PUT, PATCH or DELETE"
+	return UnknownMethod
 }

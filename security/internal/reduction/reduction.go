@@ -7,6 +7,7 @@ package reduction
 import (
 	"slices"
 
+	"jeton/internal/rolemapping"
 	"jeton/internal/text/wildcard"
 	"jeton/security/workload"
 )
@@ -39,4 +40,14 @@ func AdmitsNoMore(claims, previous map[string]string) bool {
 		pattern, kept := claims[c.Claim]
 		return !kept || !wildcard.MatchStars(c.Pattern, pattern)
 	})
+}
+
+// NarrowsMapping reports whether a role mapping certainly gives nobody a role that its previous version did not.
+func NarrowsMapping(before, after *rolemapping.Mapping) bool {
+	narrow, err := rolemapping.Parse(after.Rules)
+	if err != nil || !after.Enabled { // it matches nobody
+		return true
+	}
+	wide, err := rolemapping.Parse(before.Rules)
+	return err == nil && before.Enabled && Within(after.Roles, before.Roles) && wide.Covers(narrow)
 }

@@ -1,0 +1,24 @@
+package servicelint
+
+import (
+	"fmt"
+	"testing"
+
+	"jeton/security/service"
+)
+
+func TestARuleBelowAnyOfThousandsOfPublicPathsIsAMistake(t *testing.T) {
+	s := service.Service{Public: []string{"/files/*/preview"}}
+	for i := range 4000 {
+		s.Public = append(s.Public, fmt.Sprintf("/docs/v%d/", i))
+	}
+	for path, isPublic := range map[string]bool{
+		"/docs/v3999": true, "/docs/v3999/admin": true, "/%64ocs/v7/*": true, "/files/7/preview/large": true,
+		"/docs": false, "/docs/*": false, "/docs/v39990": false, "/files/7": false, "/": false,
+	} {
+		s.Allow = map[string]service.Rule{"web": {Accounts: []string{"shop/web"}, Paths: []string{path}}}
+		if got := Mistakes(s); (len(got) == 1) != isPublic {
+			t.Errorf("%s: %q", path, got)
+		}
+	}
+}

@@ -1,0 +1,34 @@
+package security
+
+import (
+	"slices"
+
+	"jeton/fsm"
+	"jeton/internal/resource"
+	"jeton/security/internal/stored"
+)
+
+// refuseNewMistakes returns a *ValidationError if the change introduces a mistake. The stored record may have
+// mistakes from an earlier release. Those block no change, and nothing blocks a change that only narrows access.
+func refuseNewMistakes[S resource.Settings](c *change, state *fsm.State, mistakesOf func(S) []string) error {
+	const maxNamed = 20
+	mistakes := mistakesOf(c.settings.(S))
+	if len(mistakes) == 0 {
+		return nil
+	}
+	if known, there := stored.Find(state, c.kind, c.name); there {
+		if mistakes = newIn(mistakes, mistakesOf(known.Settings.(S))); len(mistakes) == 0 || c.reduces(known.Settings) {
+			return nil
+		}
+	}
+	return &ValidationError{mistakes[:min(len(mistakes), maxNamed)]}
+}
+
+// newIn returns the mistakes that are not among the previous ones. It changes both slices.
+func newIn(mistakes, previous []string) []string {
+	slices.Sort(previous)
+	return slices.DeleteFunc(mistakes, func(mistake string) bool {
+		_, known := slices.BinarySearch(previous, mistake)
+		return known
+	})
+}
