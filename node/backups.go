@@ -24,8 +24,9 @@ import (
 )
 
 const (
-	// backupName is the time to the millisecond, in UTC, and the log index.
-	backupName     = "jeton-%s-%d.backup"
+	// backupName is the time to the millisecond, in UTC, the log index, and the cluster's UUID,
+	// which an encrypted file does not show.
+	backupName     = "jeton-%s-%d-%s.backup"
 	backupNameTime = "20060102T150405.000Z"
 
 	firstBackup = 10 * time.Second // after the start, when one is overdue
@@ -33,7 +34,8 @@ const (
 )
 
 // ownBackup matches the names of scheduled backups. Other files are never deleted.
-var ownBackup = regexp.MustCompile(`^jeton-(\d{8}T\d{6}\.\d{3}Z)-(\d+)\.backup$`)
+// Up to 0.9.0, the names lack the UUID.
+var ownBackup = regexp.MustCompile(`^jeton-(\d{8}T\d{6}\.\d{3}Z)-(\d+)(?:-([\w-]+))?\.backup$`)
 
 // backups makes a backup at every interval and keeps the newest ones.
 type backups struct {
@@ -69,7 +71,7 @@ func (b *backups) warning() problem.Problem {
 		return problem.Problem{}
 	}
 	return problem.BackupsFail.At(b.n.Name(), "scheduled backups fail at "+b.n.Name()+": another backup would leave too little room on the disk of path.data",
-		"enlarge the disk, move old backups off it and lower backup.keep, or set backup.path to another disk")
+		"enlarge the disk, move old backups off it, including any of a previous cluster, and lower backup.keep, or set backup.path to another disk")
 }
 
 // keep makes backups until the node stops. The interval starts at the end of the previous
@@ -126,8 +128,10 @@ func (b *backups) one(ctx context.Context) bool {
 	} else {
 		b.n.log.Info("a backup was made", "file", name, "bytes", size)
 	}
-	if err := prune(backupDir(s), s.BackupKeep, filepath.Base(name)); err != nil {
+	if others, err := prune(backupDir(s), s.BackupKeep, filepath.Base(name)); err != nil {
 		b.n.log.Warn("cannot delete old backups", "path", backupDir(s), "error", err)
+	} else if others > 0 {
+		b.n.log.Info("this node keeps backups that may be of a different cluster; delete them when you no longer need them", "path", backupDir(s), "other_backups", others)
 	}
 	return true
 }
@@ -147,7 +151,7 @@ func (b *backups) write(ctx context.Context, s settings.Settings) (path string, 
 		return "", 0, err
 	}
 	stamp := time.UnixMilli(made.Made).UTC().Format(backupNameTime)
-	path = filepath.Join(backupDir(s), fmt.Sprintf(backupName, stamp, made.State.Index()))
+	path = filepath.Join(backupDir(s), fmt.Sprintf(backupName, stamp, made.State.Index(), made.State.Cluster().UUID))
 	_, size, err = backup.WriteFile(path, false, passphrase.Reveal(), func(w io.Writer) error {
 		_, err := made.WriteTo(b.n.reserve.Writer(diskspace.BulkFiles, backupDir(s), w))
 		return err
@@ -184,9 +188,10 @@ func backupPassphrase(s settings.Settings) (token.Secret, error) {
 
 // ownFile is a scheduled backup.
 type ownFile struct {
-	name  string
-	made  time.Time // by the clock at that time, which may have been wrong
-	index uint64
+	name    string
+	made    time.Time // by the clock at that time, which may have been wrong
+	index   uint64
+	cluster string // the UUID in the name, or ""
 }
 
 func parseOwn(name string) (ownFile, bool) {
@@ -199,7 +204,24 @@ func parseOwn(name string) (ownFile, bool) {
 		return ownFile{}, false
 	}
 	index, err := strconv.ParseUint(parts[2], 10, 64)
-	return ownFile{name, made, index}, err == nil
+	return ownFile{name, made, index, parts[3]}, err == nil
+}
+
+// clusterUUID returns the UUID of the backup's cluster, or "" if neither its name nor its header shows that UUID.
+func (f ownFile) clusterUUID(dir string) string {
+	if f.cluster != "" {
+		return f.cluster
+	}
+	file, err := os.Open(filepath.Join(dir, f.name))
+	if err != nil {
+		return ""
+	}
+	defer file.Close()
+	r, err := backup.NewReader(file)
+	if err != nil {
+		return ""
+	}
+	return r.Meta().ClusterUUID
 }
 
 func ownBackups(dir string) ([]ownFile, error) {
@@ -228,11 +250,17 @@ func newest(dir string, now time.Time) time.Time {
 
 // prune deletes all but the newest backups, and never the one that was just written. A
 // backup that is too large to restore never displaces one that can be restored.
-func prune(dir string, keep int, written string) error {
-	files, err := ownBackups(dir)
+//
+// It keeps the backups that may have records which the written backup's cluster never had, and returns their number.
+// That includes an ancestor's backups, because a restore or a recovery may have used an older state. It also
+// includes backups with a higher log index, because the index falls only if the cluster's disks were rolled back.
+func prune(dir string, keep int, written string) (others int, err error) {
+	all, err := ownBackups(dir)
 	if err != nil {
-		return err
+		return 0, err
 	}
+	last, _ := parseOwn(written)
+	files := slices.DeleteFunc(slices.Clone(all), func(f ownFile) bool { return f.index > last.index || f.clusterUUID(dir) != last.cluster })
 	restorable := slices.DeleteFunc(slices.Clone(files), func(f ownFile) bool { return tooLarge(dir, f.name) })
 	var replaced []string // by newer backups that can be restored
 	if !tooLarge(dir, written) {
@@ -243,10 +271,10 @@ func prune(dir string, keep int, written string) error {
 			continue
 		}
 		if err := os.Remove(filepath.Join(dir, name)); err != nil {
-			return err
+			return 0, err
 		}
 	}
-	return nil
+	return len(all) - len(files), nil
 }
 
 func tooLarge(dir, name string) bool {
@@ -255,19 +283,11 @@ func tooLarge(dir, name string) bool {
 }
 
 // superfluous are the names of the backups to delete. Backups are ordered by log index,
-// because a clock may be set back. The index never falls, so a file with a higher index
-// than the one just written is from another cluster and counts as older than all others.
+// because a clock may be set back.
 func superfluous(files []ownFile, keep int, written string) []string {
-	last, _ := parseOwn(written)
 	files = slices.DeleteFunc(slices.Clone(files), func(f ownFile) bool { return f.name == written })
-	rank := func(f ownFile) uint64 {
-		if f.index > last.index {
-			return 0 // those are ordered by time
-		}
-		return f.index
-	}
 	slices.SortFunc(files, func(a, b ownFile) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), a.made.Compare(b.made), strings.Compare(a.name, b.name))
+		return cmp.Or(cmp.Compare(a.index, b.index), a.made.Compare(b.made), strings.Compare(a.name, b.name))
 	})
 	var names []string
 	for _, f := range files[:max(len(files)-max(keep-1, 0), 0)] {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"jeton/internal/testing/disktest"
+	"jeton/internal/testing/story"
 	"jeton/node"
 	"jeton/node/nodetest"
 )
@@ -16,9 +17,8 @@ func TestABackupThatIsNotDurableIsReportedAndDisplacesNoOther(t *testing.T) {
 		log.tune(name, o)
 		o.Settings.BackupPath, o.Settings.BackupKeep = dir, 1
 	}}).Nodes[0]
-	if err := os.WriteFile(dir+"/jeton-20200101T000000.000Z-1.backup", nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	n.BackUp(t.Context())
+	story.Create(t, n, "later") // the next backup has a different name
 	disktest.FailDirSync(t, dir, func() { n.BackUp(t.Context()) })
 	if files, _ := os.ReadDir(dir); len(files) != 2 || log.Count("cannot make a backup") > 0 || log.Count("may not survive a power cut") == 0 {
 		t.Errorf("the directory has %v, and the log says:\n%s", files, &log.Log)

@@ -24,7 +24,7 @@ func wantPruned(t *testing.T, files []string, keep int, written string, left ...
 			t.Fatal(err)
 		}
 	}
-	if err := prune(dir, keep, written); err != nil {
+	if _, err := prune(dir, keep, written); err != nil {
 		t.Fatal(err)
 	}
 	entries, err := os.ReadDir(dir)
@@ -42,10 +42,10 @@ func wantPruned(t *testing.T, files []string, keep int, written string, left ...
 
 func TestBackupsFromAWrongClockDoNotReplaceNewerOnes(t *testing.T) {
 	const (
-		ahead1  = "jeton-20990101T000000.000Z-8.backup"
-		ahead2  = "jeton-20990101T000100.000Z-9.backup"
-		before  = "jeton-20260101T000000.000Z-10.backup"
-		written = "jeton-20260101T000100.000Z-11.backup"
+		ahead1  = "jeton-20990101T000000.000Z-8-uuid.backup"
+		ahead2  = "jeton-20990101T000100.000Z-9-uuid.backup"
+		before  = "jeton-20260101T000000.000Z-10-uuid.backup"
+		written = "jeton-20260101T000100.000Z-11-uuid.backup"
 	)
 	wantPruned(t, []string{ahead1, ahead2, before, written}, 2, written, before, written)
 	wantPruned(t, []string{ahead1, ahead2, before, written}, 1, written, written)
@@ -54,30 +54,33 @@ func TestBackupsFromAWrongClockDoNotReplaceNewerOnes(t *testing.T) {
 
 func TestTheLatestBackupIsNeverDeleted(t *testing.T) {
 	const (
-		ahead1  = "jeton-20990101T000000.000Z-9.backup"
-		ahead2  = "jeton-20990101T000100.000Z-9.backup"
-		written = "jeton-20260101T000100.000Z-9.backup" // nothing has changed since
+		ahead1  = "jeton-20990101T000000.000Z-9-uuid.backup"
+		ahead2  = "jeton-20990101T000100.000Z-9-uuid.backup"
+		written = "jeton-20260101T000100.000Z-9-uuid.backup" // nothing has changed since
 	)
 	wantPruned(t, []string{ahead1, ahead2, written}, 1, written, written)
 	wantPruned(t, []string{ahead1, ahead2, written}, 2, written, ahead2, written)
 }
 
-// The log index of a new cluster starts at 1 again.
-func TestBackupsOfAnEarlierClusterAreTheOldest(t *testing.T) {
+func TestBackupsOfADifferentOrUnknownHistoryAreKept(t *testing.T) {
 	const (
-		former1 = "jeton-20260101T000000.000Z-9000.backup"
-		former2 = "jeton-20260102T000000.000Z-8999.backup"
-		before  = "jeton-20260103T000000.000Z-9.backup"
-		written = "jeton-20260104T000000.000Z-10.backup"
-		mine    = "jeton-of-mine.backup"
+		different  = "jeton-20260101T000000.000Z-5-other_-uuid.backup"
+		unreadable = "jeton-20260101T000000.000Z-6.backup"
+		copied     = "jeton-20260102T000000.000Z-7-uuid-copy.backup"
+		rolledBack = "jeton-20260102T000000.000Z-9000-uuid.backup"
+		oldest     = "jeton-20260103T000000.000Z-8-uuid.backup"
+		before     = "jeton-20260103T000000.000Z-9-uuid.backup"
+		written    = "jeton-20260104T000000.000Z-10-uuid.backup"
+		mine       = "jeton-of-mine.backup"
 	)
-	wantPruned(t, []string{former1, former2, before, written, mine}, 3, written, former2, before, written, mine)
+	kept := []string{different, unreadable, copied, rolledBack, before, written, mine}
+	wantPruned(t, append(kept, oldest), 2, written, kept...)
 }
 
 func TestABackupTimeInTheFutureIsIgnored(t *testing.T) {
 	dir := t.TempDir()
 	now := time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC)
-	for _, name := range []string{"jeton-20260101T000000.000Z-9.backup", "jeton-20990101T000000.000Z-8.backup"} {
+	for _, name := range []string{"jeton-20260101T000000.000Z-9-uuid.backup", "jeton-20990101T000000.000Z-8-uuid.backup"} {
 		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -184,9 +187,12 @@ func TestABackupThatIsTooLargeDisplacesNoneThatCanBeRestored(t *testing.T) {
 		{small, []uint64{0, 3, 4}},
 		{small, []uint64{4, 5}},
 	} {
-		name := fmt.Sprintf(backupName, "20260504T120000.000Z", i)
+		name := fmt.Sprintf(backupName, "20260504T120000.000Z", i, "uuid")
 		path := filepath.Join(dir, name)
-		if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, step.size), prune(dir, 2, name)); err != nil {
+		if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, step.size)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := prune(dir, 2, name); err != nil {
 			t.Fatal(err)
 		}
 		files, err := ownBackups(dir)
