@@ -38,7 +38,7 @@ type tokenState struct {
 	halfLife time.Time    // when half of latest's lifetime has passed
 	refused  bool         // the service has refused latest, or a fallback that stood in for latest
 	admitted *AccessToken // the last token that the service has accepted; nil once the service refuses that token
-	earlier  *AccessToken // the previous value of admitted: nil, or a different token, which may have been refused since
+	earlier  *AccessToken // the previous value of admitted: nil, or a different token; nil once the service refuses that token
 	// fallback is nil, or a token that the service has accepted. Requests carry the fallback instead of latest,
 	// at most until the service refuses the fallback or a login succeeds.
 	fallback *AccessToken
@@ -46,10 +46,11 @@ type tokenState struct {
 	login         loginKind // at most one login is in progress
 	briefWaitEnds time.Time // briefWait after the start of that login
 	overdue       bool      // requests with a usable token wait until briefWaitEnds; false without a login
+	dueAgain      bool      // that login may have read outdated data, so the next is due when it ends; false without a login
 
 	err        error         // of the last login that has ended
 	backoff    time.Duration // zero if err is nil, and otherwise between minPause and maxPause
-	due        time.Time     // of the next login; the end of a login sets it at least minPause ahead
+	due        time.Time     // of the next login; the end of a login sets it at least minPause ahead, unless dueAgain is set
 	lastUrgent time.Time     // when the last urgent login began; urgent logins are at least urgentPause apart
 	nextLong   time.Time     // no longLogin begins earlier
 }
@@ -132,7 +133,7 @@ func (st *tokenState) refreshRequested(now time.Time) tokenPlan {
 }
 
 // makeLoginDue makes a login due, because the credential or the service may have changed. The caller limits the rate.
-func (st *tokenState) makeLoginDue(now time.Time) { st.due = now }
+func (st *tokenState) makeLoginDue(now time.Time) { st.due, st.dueAgain = now, st.login != noLogin }
 
 // accepted notes a token that the service's guard probably knows.
 func (st *tokenState) accepted(token *AccessToken) {
@@ -144,8 +145,11 @@ func (st *tokenState) accepted(token *AccessToken) {
 // tokenRefused chooses the successor of a token that the service has refused, or the same token if there is none.
 // With mustRetry, the request waits for a slow login, except in an outage, because the nodes may hang.
 func (st *tokenState) tokenRefused(token *AccessToken, mustRetry bool, now time.Time) tokenPlan {
-	if token == st.admitted {
+	switch token {
+	case st.admitted:
 		st.admitted = nil
+	case st.earlier:
+		st.earlier = nil
 	}
 	switch {
 	case token == st.fallback: // whatever has revoked the fallback may have revoked latest too
@@ -187,7 +191,7 @@ func (st *tokenState) loginEnded(token *AccessToken, err error, now time.Time) (
 		if st.backoff = min(max(2*st.backoff, minPause), maxPause); isOutage(err) {
 			st.backoff = min(st.backoff, urgentPause)
 		}
-		st.login, st.overdue, st.err, st.due = noLogin, false, err, now.Add(st.backoff)
+		st.endLogin(err, st.backoff, now)
 		return noLogin, !repeated && (st.latest != nil || isOutage(err)) // the proxy exits if its first login is refused
 	}
 	life := token.Expires.Sub(now)
@@ -210,18 +214,26 @@ func (st *tokenState) loginEnded(token *AccessToken, err error, now time.Time) (
 		wait = min(wait, recheckEvery)
 	}
 	shouldLog = st.err != nil
-	st.login, st.overdue, st.fallback = noLogin, false, nil
-	st.err, st.backoff, st.due = nil, 0, now.Add(max(wait, minPause))
+	st.fallback, st.backoff = nil, 0
+	st.endLogin(nil, max(wait, minPause), now)
 	return noLogin, shouldLog
 }
 
+// endLogin records the error of the login in progress, and schedules the next login.
+func (st *tokenState) endLogin(err error, pause time.Duration, now time.Time) {
+	if st.dueAgain {
+		pause = 0
+	}
+	st.login, st.overdue, st.dueAgain, st.err, st.due = noLogin, false, false, err, now.Add(pause)
+}
+
 // start returns the login that it has started, or noLogin. A login starts when it is due, or earlier if it is urgent.
-// An on-demand source also logs in whenever a request lacks a usable token, without a rate limit.
+// An on-demand source also logs in whenever a request lacks a usable token, unless its last login was refused.
 func (st *tokenState) start(urgent bool, now time.Time) loginKind {
 	switch {
 	case st.login != noLogin:
 		return noLogin
-	case !now.Before(st.due), st.onDemand && st.phase(now).needsLogin():
+	case !now.Before(st.due), st.onDemand && st.phase(now).needsLogin() && (st.err == nil || isOutage(st.err)):
 	case urgent && now.Sub(st.lastUrgent).Abs() >= urgentPause:
 		st.lastUrgent = now
 	default:

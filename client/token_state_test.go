@@ -99,6 +99,7 @@ type tokenWalk struct {
 	setup      AccessToken  // has the secret, header and url that a login would get now
 	login      loginKind    // in progress
 	loginSetup AccessToken  // that the login in progress gets
+	outdated   bool         // a login was made due after that login had begun
 	waiting    bool         // a request waits for that login
 	sent, slow *AccessToken // of the last request, and of an earlier request whose response is still to come
 
@@ -112,6 +113,7 @@ type tokenWalk struct {
 	longLived        []time.Time
 	accepted         []*AccessToken
 	refused          []*AccessToken
+	stillRefused     []*AccessToken // refused, and not accepted since
 }
 
 func newTokenWalk(t *testing.T, name string, setup tokenState) tokenWalk {
@@ -137,6 +139,7 @@ var tokenEvents = []tokenEvent{
 	{"stream", func(w *tokenWalk) bool { return w.st.onDemand }, func(w *tokenWalk) { w.request(false) }},
 	{"poll", isProxy, func(w *tokenWalk) { w.perform(false, w.st.polled) }},
 	{"refresh", isProxy, func(w *tokenWalk) { w.requireWait(w.perform(true, w.st.refreshRequested), urgentPause) }},
+	{"the credential is replaced", isProxy, (*tokenWalk).makeLoginDue},
 	{"look for a new root", hasToken, (*tokenWalk).lookUp},
 
 	{"accept", hasSent, func(w *tokenWalk) { w.accept(w.sent) }},
@@ -195,7 +198,7 @@ func (w *tokenWalk) usable() bool { return w.valid(w.latest) || (w.latest != nil
 
 // perform applies an event that may start a login. Only an urgent event may do so ahead of time.
 func (w *tokenWalk) perform(urgent bool, event func(time.Time) tokenPlan) tokenPlan {
-	due := !w.now.Before(w.st.due) || (w.st.onDemand && !w.usable())
+	due := !w.now.Before(w.st.due) || (w.st.onDemand && !w.usable() && !errors.Is(w.err, ErrUnauthenticated))
 	early := !due && urgent && w.now.Sub(w.lastEarly) >= urgentPause
 	plan := event(w.now)
 	if plan.start == noLogin {
@@ -256,8 +259,13 @@ func (w *tokenWalk) request(acceptsExpired bool) {
 	w.follow(plan)
 }
 
-func (w *tokenWalk) lookUp() {
+func (w *tokenWalk) makeLoginDue() {
 	w.st.makeLoginDue(w.now)
+	w.outdated = w.login != noLogin
+}
+
+func (w *tokenWalk) lookUp() {
+	w.makeLoginDue()
 	w.requireWait(w.perform(false, w.st.destinationFailed), briefWait)
 	w.require(w.login != noLogin, "no login looks for the root")
 }
@@ -265,6 +273,7 @@ func (w *tokenWalk) lookUp() {
 func (w *tokenWalk) accept(token *AccessToken) {
 	w.st.accepted(token)
 	w.accepted = append(slices.Clip(w.accepted), token)
+	w.stillRefused = slices.DeleteFunc(slices.Clone(w.stillRefused), func(refused *AccessToken) bool { return refused == token })
 }
 
 func (w *tokenWalk) refuse(token *AccessToken, mustRetry bool) {
@@ -272,7 +281,7 @@ func (w *tokenWalk) refuse(token *AccessToken, mustRetry bool) {
 	if w.distrusted = w.distrusted || inUse; token == w.fallback {
 		w.fallback = nil
 	}
-	w.refused = append(slices.Clip(w.refused), token)
+	w.refused, w.stillRefused = append(slices.Clip(w.refused), token), append(slices.Clip(w.stillRefused), token)
 	plan := w.perform(inUse || !w.valid(w.latest), func(now time.Time) tokenPlan { return w.st.tokenRefused(token, mustRetry, now) })
 	if !mustRetry || isOutage(w.err) {
 		w.requireWait(plan, urgentPause)
@@ -300,6 +309,7 @@ func (w *tokenWalk) undecided(unknown *AccessToken) {
 		return
 	}
 	w.require(slices.Contains(w.accepted, known), "the service has never accepted the fallback")
+	w.require(!slices.Contains(w.stillRefused, known), "the service has refused the fallback")
 	if w.valid(known) {
 		w.require(w.st.due.Before(known.Expires) || w.st.due.Sub(w.now) <= minPause, "the fallback expires before the next login")
 	}
@@ -331,7 +341,7 @@ func (w *tokenWalk) succeed() {
 	w.fallback, w.err, w.backoff = nil, nil, 0
 	wait := w.st.due.Sub(w.now)
 	untilHalfLife := w.issued.Add(w.life() / 2).Sub(w.now)
-	w.require(wait == max(minPause, min(untilHalfLife, recheckEvery)), "the next login is not at half of the life, or at the recheck")
+	w.require(w.outdated || wait == max(minPause, min(untilHalfLife, recheckEvery)), "the next login is not at half of the life, or at the recheck")
 	w.endLogin()
 }
 
@@ -353,12 +363,13 @@ func (w *tokenWalk) fail(err error) {
 	next, shouldLog := w.st.loginEnded(nil, err, w.now)
 	w.require(next == noLogin, "a login follows a failure at once")
 	w.require(shouldLog == (!errors.Is(err, w.err) && (w.latest != nil || isOutage(err))), "the log must mention each new failure, except a refusal before the first token")
-	limit, backoff := maxPause, w.st.due.Sub(w.now)
+	limit, backoff := maxPause, w.st.backoff
 	if isOutage(err) {
 		limit = urgentPause
 	}
 	w.require(backoff >= minPause && backoff <= limit, "the backoff is out of bounds")
 	w.require(backoff == limit || backoff == max(2*w.backoff, minPause), "the backoff does not double")
+	w.require(w.outdated || w.st.due.Sub(w.now) == backoff, "the next login is not after the backoff")
 	w.err, w.backoff = err, backoff
 	w.endLogin()
 }
@@ -367,7 +378,8 @@ func (w *tokenWalk) endLogin() {
 	if w.waiting {
 		w.send(w.st.result())
 	}
-	w.login, w.waiting = noLogin, false
+	w.require(w.outdated == w.st.due.Equal(w.now), "the next login must be due at once exactly after an outdated login")
+	w.login, w.waiting, w.outdated = noLogin, false, false
 }
 
 // checkFields checks the invariants at the fields of tokenState.

@@ -17,6 +17,9 @@ import (
 // most once in five seconds, and repeats the request if its body allows that. It never repeats a request
 // that a [Guard] has passed on, and that the service itself has answered with 401.
 //
+// While its credential is refused, a request that needs a login gets the last login's error. The transport
+// then tries again about every five seconds.
+//
 // While no node can log it in, it keeps sending the last access token, even after its expiry. A service with an
 // outage time accepts that. If its guard cannot decide about a token that was just renewed, the request is
 // repeated with the previous one.
