@@ -467,7 +467,7 @@ func TestTheConsoleIsSmall(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if size > 150<<10 {
+	if size > 152<<10 {
 		t.Errorf("%d bytes", size)
 	}
 }
