@@ -17,6 +17,10 @@ const (
 	KindEnrollment Kind = "enrollment_string"
 )
 
+// IsOAuth reports whether tokens of the kind are issued in exchange for a different credential.
+// The Name of their Finding is that credential's.
+func (k Kind) IsOAuth() bool { return k == KindAccess || k == KindRefresh || k == KindSession }
+
 // Finding is what a cluster knows about a token's value. It has no secret. Times are Unix
 // milliseconds, and 0 is never or not recorded.
 type Finding struct {

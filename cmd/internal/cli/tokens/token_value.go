@@ -170,7 +170,11 @@ func findingText(f jetonclient.Finding, gathered bool) string {
 	}
 	line("Kind", kind)
 	line("Owner", f.Owner)
-	line("Name", f.Name)
+	if token.Kind(f.Kind).IsOAuth() {
+		line("Made from", f.Name)
+	} else {
+		line("Name", f.Name)
+	}
 	line("Nodes", strings.Join(f.Nodes, ", "))
 	line("Created", at(f.Created))
 	line("Expires", at(f.Expires))
