@@ -41,6 +41,8 @@ type Config struct {
 	Provider *oidc.Provider // nil: there are only local users
 	// ClusterName returns the name that pages show after signing in. It may be nil.
 	ClusterName func() string
+	// ClusterCA is set if URL has TLS with a certificate from the cluster's CA.
+	ClusterCA bool
 }
 
 type console struct {

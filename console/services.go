@@ -96,6 +96,8 @@ type servicePage struct {
 	Guards   service.Guards
 	NodeURL  string
 
+	ClusterCA bool // see Config
+
 	Hour        lastHour
 	Called      bool // in the time of Coverage
 	Charts      []chart
@@ -147,7 +149,7 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 	report := c.assess(facts)
 	data := servicePage{
 		Record: rec, Settings: rec.Settings.(*service.Service), Coverage: found.Coverage, Unused: map[string]bool{}, now: c.Now(),
-		NodeURL: c.URL, Guards: facts.Guards, Hour: lastHourOf(hour, rec.Created), Callers: callersPage(pagerOf(r, "service", "service"), calls),
+		ClusterCA: c.ClusterCA, NodeURL: c.URL, Guards: facts.Guards, Hour: lastHourOf(hour, rec.Created), Callers: callersPage(pagerOf(r, "service", "service"), calls),
 	}
 	data.Warnings = servicelint.Warnings(*data.Settings)
 	data.Verdict, data.Findings = report.Services[rec.Name], report.Findings.About(rec.Name)
