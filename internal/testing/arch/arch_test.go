@@ -376,7 +376,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/resource",
-		ours: []string{"internal/rolemapping", "internal/text/spelling", "security/account", "security/service", "security/trust"},
+		ours: []string{"internal/rolemapping", "internal/text/spelling", "security/account", "security/service", "security/trust", "security/workload"},
 	},
 	{
 		pkg:     "internal/rolemapping",
