@@ -32,6 +32,8 @@ type Step struct {
 	// Before and After are the record as it is stored and as it will be.
 	Before json.RawMessage `json:"before,omitempty"`
 	After  json.RawMessage `json:"after,omitempty"`
+	// DroppedConditions has the conditions that Before has and After lacks. Dropping them needs a confirmation.
+	DroppedConditions []string `json:"dropped_conditions,omitempty"`
 	// Outcome is empty until the plan is run. Error is the reason if it is Failed or Unknown.
 	Outcome Outcome `json:"outcome,omitempty"`
 	Error   string  `json:"error,omitempty"`
@@ -81,9 +83,8 @@ func (p *Plan) warnAboutUnchanged(id ID, want wanted) {
 
 // settingsWarnings returns what the settings of any kind of record give reason to warn about.
 func settingsWarnings(kind Kind, text json.RawMessage) []string {
-	var body resource.Body
-	if row := resource.Find(kind); row != nil && json.Unmarshal(text, &body) == nil {
-		if settings, err := row.Decode(body); err == nil {
+	if row := resource.Find(kind); row != nil {
+		if settings, err := row.Decode(fieldsOf(text)); err == nil {
 			return append(resource.Warnings(settings), row.NearMisses(settings)...)
 		}
 	}
@@ -125,7 +126,12 @@ func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 	for _, id := range slices.SortedFunc(maps.Keys(w.records), byName) { // so that warnings have one order
 		want := w.records[id]
 		managed[scopeOf(id)] = id.namespace() != ""
-		switch have, exists := existing[id]; {
+		have, exists := existing[id]
+		if accessOf(have.Body).disabled() && accessOf(want.body).Enabled == nil { // it may have been disabled in an incident
+			want.keep(object{"enabled": false})
+			p.warn(want.at, "%s stays disabled, because the file does not set `enabled`", id)
+		}
+		switch {
 		case !exists:
 			p.Steps = append(p.Steps, Step{Action: Create, ID: id, After: want.stored, Body: want.body})
 		case !same(id.Kind, have.Body, want.stored):
@@ -135,9 +141,7 @@ func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 				continue
 			}
 			s := Step{Action: Update, ID: id, Before: have.Body, After: want.stored, Body: want.body, ETag: have.ETag}
-			if s.enables() && accessOf(want.body).Enabled == nil { // it may have been disabled in an incident
-				p.warn(want.at, "%s is disabled, and the plan enables it; to keep it disabled, add `enabled: false`", id)
-			}
+			s.DroppedConditions, _ = rowOf(id.Kind).KeepConditions(fieldsOf(s.Before), fieldsOf(s.After))
 			if want.blankRoles && len(accessOf(have.Body).Roles) > 0 {
 				p.warn(want.at, "%s loses all roles, because a value is missing; if that is intended, write `roles: []`", id)
 			}
@@ -193,14 +197,24 @@ func (p *Plan) keepUnknownFields(want *wanted, have client.Record) bool {
 	if have.Kind == Role || len(unknown) == 0 {
 		return false
 	}
-	for _, body := range []*json.RawMessage{&want.body, &want.stored} {
-		o := decode(*body)
-		maps.Copy(o, unknown)
-		*body = json.RawMessage(compact(o))
-	}
+	want.keep(unknown)
 	p.warn(want.at, "%s keeps the fields that this release does not know (%s); upgrade jeton to change them",
 		idOf(have), strings.Join(slices.Sorted(maps.Keys(unknown)), ", "))
 	return true
+}
+
+// keep adds fields of the actual record to the wanted one.
+func (w *wanted) keep(fields object) {
+	for _, body := range []*json.RawMessage{&w.body, &w.stored} {
+		o := decode(*body)
+		maps.Copy(o, fields)
+		*body = json.RawMessage(compact(o))
+	}
+}
+
+func fieldsOf(record json.RawMessage) (body resource.Body) {
+	_ = json.Unmarshal(record, &body) // the reader or a node has written it
+	return body
 }
 
 func byName(a, b ID) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) }

@@ -110,21 +110,12 @@ func TestAnExportAppliesWithoutAChange(t *testing.T) {
 	})
 }
 
-func TestAPlanWarnsIfItEnablesAnAccountThatTheFileSaysNothingAbout(t *testing.T) {
-	actual := clusterWith(t, "accounts: {shop/a: {enabled: false}, shop/b: {enabled: false}}")
-	plan := NewPlan(mustRead(t, "accounts:\n  shop/a: {}\n  shop/b: {enabled: true}"), actual, false)
-	const want = ":2: account shop/a is disabled, and the plan enables it; to keep it disabled, add `enabled: false`"
-	if len(plan.Warnings) != 1 || !strings.HasSuffix(plan.Warnings[0], want) {
-		t.Errorf("%q", plan.Warnings)
-	}
-}
-
 func TestATrustThatIsWithdrawnNeverAdmitsToAStrongerAccount(t *testing.T) {
 	actual := clusterWith(t, "accounts: {shop/a: {enabled: false, roles: read, trusts: {old: {}}}}")
 	for account, want := range map[string][]string{
-		"{roles: read, trusts: {new: {}}}":                   {"create trust", "delete trust", "update account"},
-		"{roles: read, trusts: {old: {issuer: other}}}":      {"update trust", "update account"},
-		"{enabled: false, roles: [read, write], trusts: {}}": {"delete trust", "update account"},
+		"{enabled: true, roles: read, trusts: {new: {}}}":              {"create trust", "delete trust", "update account"},
+		"{enabled: true, roles: read, trusts: {old: {issuer: other}}}": {"update trust", "update account"},
+		"{enabled: false, roles: [read, write], trusts: {}}":           {"delete trust", "update account"},
 		// A delegate may change the trusts only after the account has lost a role that it cannot grant.
 		"{enabled: false, roles: [], trusts: {old: {issuer: other}}}": {"update account", "update trust"},
 	} {

@@ -68,6 +68,9 @@ func (s Step) details() (lines []string) {
 	if s.Action == Delete {
 		return nil
 	}
+	if s.DroppedConditions != nil {
+		lines = []string{"DROPS " + resource.DescribeDropped(s.DroppedConditions)}
+	}
 	before, after := map[string]string{}, map[string]string{}
 	flatten(before, "", essence(s.Kind, s.Before))
 	flatten(after, "", essence(s.Kind, s.After))

@@ -52,7 +52,8 @@ repeat. 'jeton export' writes such a file for what the cluster has.
 
 An account that has the key trusts loses the trusts that it does not list. Nothing else is
 deleted without --prune. Roles and issuers are never deleted, and role mappings only if the
-files have the section role_mappings.`,
+files have the section role_mappings. A disabled record stays disabled, unless its file has
+enabled: true.`,
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 { // also what a shell makes of -f *.yml
 				return cli.UsageErrorf("put -f before each file, or name their directory with -f")
@@ -68,7 +69,7 @@ files have the section role_mappings.`,
 	flags.BoolVar(&o.dryRun, "dry-run", false, "print the plan, and change nothing")
 	flags.BoolVar(&o.check, "check", false, "print the plan, change nothing, and exit with 2 if there is a difference; needs only the privilege to read")
 	flags.BoolVar(&o.prune, "prune", false, "in the namespaces of the files' accounts, delete all other accounts and trusts, and revoke their tokens; in those of the files' services, delete all other services; if the files have role_mappings, delete all other role mappings")
-	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask before pruning, or before cutting off a recent caller")
+	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask before pruning, dropping a condition, or cutting off a recent caller")
 	o.output = cli.OutputFlag(flags)
 	f.Register(flags)
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error { return runApply(ctx, p, c, o) })
@@ -201,8 +202,13 @@ func inputFiles(p *cli.Program, path string) (apply.Found, error) {
 	return apply.Found{Files: []apply.File{{Name: name, Data: data}}}, err
 }
 
-// confirm asks if the plan prunes records or cuts off callers. It returns nil for yes.
+// confirm asks if the plan drops conditions, prunes records or cuts off callers. It returns nil for yes.
 func confirm(p *cli.Program, plan *apply.Plan, prune bool) error {
+	if slices.ContainsFunc(plan.Steps, func(s apply.Step) bool { return s.DroppedConditions != nil }) {
+		if err := p.ConfirmMistake("the plan drops conditions, which can widen access", "add the conditions that it marks with DROPS to the files", false); err != nil {
+			return err
+		}
+	}
 	deletions := plan.Deletions()
 	if !prune || deletions == "" {
 		return p.ConfirmCutOff(plan.CutsOffRecentCaller)
