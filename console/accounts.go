@@ -161,7 +161,7 @@ func (c *console) changeAccount(r *request) (done, error) {
 	default:
 		return done{}, errForm
 	}
-	if d, err := accountEditor.askToSave(c, r, (*account.Settings)(&a.AccountSettings)); err != nil || d.template != "" {
+	if d, err := accountEditor.askToSave(c, r, nil, (*account.Settings)(&a.AccountSettings)); err != nil || d.template != "" {
 		return d, err
 	}
 	created, err := c.Security.PutServiceAccount(ctx, r.who, namespace, service, a.AccountSettings)

@@ -36,19 +36,24 @@ func (c *console) cutOff(r *request, kind *resource.Kind, name string, settings 
 	return losses, v.Err
 }
 
-// askToSave returns the page that confirms a form if the settings would cut somebody off, or else no page.
-func (e *editor) askToSave(c *console, r *request, settings resource.Settings) (done, error) {
+// askToSave returns the page that confirms a form if the settings would cut somebody off or drop a condition, or else
+// no page.
+func (e *editor) askToSave(c *console, r *request, previous, settings resource.Settings) (done, error) {
 	if r.PostForm.Get("sure") != "" {
 		return done{}, nil
 	}
 	name := e.nameIn(r).String()
 	losses, err := c.cutOff(r, e.Kind, name, settings)
-	if err != nil || losses == nil {
+	dropped, _ := e.KeepConditions(resource.BodyOf(previous), resource.BodyOf(settings))
+	if err != nil || (losses == nil && dropped == nil) {
 		return done{}, err
 	}
 	q := question{
-		Text: "Change " + e.Name + " " + name + "?", Detail: "Nothing was changed yet.", Losses: losses,
-		Button: "Change " + e.Name, Cancel: e.link(name), Form: without(r.PostForm, "csrf", "sure"),
+		Text: "Change " + e.Noun() + " " + name + "?", Detail: "Nothing was changed yet.", Losses: losses,
+		Button: "Change " + e.Noun(), Cancel: e.link(name), Form: without(r.PostForm, "csrf", "sure"),
+	}
+	if dropped != nil {
+		q.Detail += " This change drops " + resource.DescribeDropped(dropped) + "."
 	}
 	// The fields that count were checked for tokens. Any others are not repeated.
 	maps.DeleteFunc(q.Form, func(field string, values []string) bool {

@@ -141,7 +141,7 @@ func (e *editor) change(c *console, r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	if d, err := e.askToSave(c, r, settings); err != nil || d.template != "" {
+	if d, err := e.askToSave(c, r, rec.Settings, settings); err != nil || d.template != "" {
 		return d, err
 	}
 	return e.save(security.IfMatch(r.Context(), rec.ETag), c, r, settings, "saved")

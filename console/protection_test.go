@@ -26,7 +26,7 @@ func TestAServiceIsRefusedForForeignSyntaxAndWarnedAboutLostLimits(t *testing.T)
 	testkit.Virtual(t, func(t *testing.T) {
 		kim := newShop(t, `{"allow":{"web":{"accounts":["shop/web"],"methods":["GET"]}}}`).kim
 		unticked := slices.DeleteFunc(kim.ruleForm(changeRule, "web"), func(field string) bool { return field == "methods=GET" })
-		kim.expect(200, "no longer limited by [methods]")(kim.send(changeRule, unticked...))
+		kim.expect(200, "no longer limited by [methods]")(kim.send(changeRule, with(unticked, "sure=yes")...))
 		kim.expect(400, "as in shop/*")(kim.send(changeRule, kim.ruleForm(changeRule, "web", "accounts=shop/.*")...))
 	})
 }

@@ -52,7 +52,7 @@ func TestAnAdministratorMapsGroupsWithoutJSONAndLosesNoOtherRule(t *testing.T) {
 		ann.expect(400, "cannot be combined")(ann.send("create-role-mapping", with(blank, "groups=a", `rules={"field":{"groups":"b"}}`)...))
 		ann.expect(200, "was created.")(ann.send("create-role-mapping", with(blank, "groups=staff\r\ncn=ops,dc=x", "usernames=pat", "claims=.org.level=3")...))
 		stores(`{"all":[{"field":{"metadata.oidc(org).level":["3",3]}},{"any":[{"field":{"groups":["staff","cn=ops,dc=x"]}},{"field":{"username":["pat"]}}]}]}`)
-		ann.expect(200, "was saved.")(ann.send("change-role-mapping", with(ann.form(page, "change-role-mapping"), "usernames=", "claims=")...))
+		ann.expect(200, "was saved.")(ann.send("change-role-mapping", with(ann.form(page, "change-role-mapping"), "usernames=", "claims=", "sure=yes")...))
 		stores(`{"field":{"groups":["staff","cn=ops,dc=x"]}}`)
 
 		for rules, asJSON := range map[string]bool{

@@ -80,7 +80,8 @@ func (c *console) changeRule(r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	settings.Allow[name] = rule
+	previous := cloneRules(p.Record) // a rule that is renamed is compared under its new name
+	settings.Allow[name], previous.Allow[name], p.Record.Settings = rule, p.Rule, previous
 	result := " was saved."
 	if p.Name == "" {
 		result = " was added."
@@ -106,9 +107,9 @@ func (r *request) enteredRule(stored service.Rule) (rule service.Rule, err error
 	return rule, err
 }
 
-// askAndSaveRules is saveRules, unless the user must first confirm that the change cuts somebody off.
+// askAndSaveRules is saveRules, unless the user must first confirm the change.
 func (c *console) askAndSaveRules(r *request, rec record, settings resource.Settings, notice string) (done, error) {
-	if d, err := serviceEditor.askToSave(c, r, settings); err != nil || d.template != "" {
+	if d, err := serviceEditor.askToSave(c, r, rec.Settings, settings); err != nil || d.template != "" {
 		return d, err
 	}
 	return c.saveRules(r, rec, settings, notice)
