@@ -266,7 +266,7 @@ func leftIssuer(i *fsm.Issuer) remedy.LeftCredential {
 
 // leftGeneric has a remedy only for a mapping: nobody but its owner knows which rules a service should have.
 func leftGeneric(kind *resource.Kind, r *fsm.Record) remedy.LeftCredential {
-	left := reviewed(kind, "check whom it admits, and correct that with `jeton "+kind.Command()+" create --replace`", r.Name)
+	left := reviewed(kind, "check whom it admits, and correct that with `jeton "+kind.Command()+" update`", r.Name)
 	switch {
 	case kind != resource.RoleMappings:
 	case stored.Decoded(kind, new(rolemapping.Mapping), r.Fields).Enabled:

@@ -41,7 +41,7 @@ func TestFourTeamsObserveAndThenProtectFortyLiveServices(t *testing.T) {
 		}
 		c.admin.jeton(t, create...)
 	}
-	shop.refused(t, "upstream", "service", "create", orders.name, "--replace", "--upstream", live[10].upstream)
+	shop.refused(t, "upstream", "service", "update", orders.name, "--upstream", live[10].upstream)
 
 	// One nginx serves them all, and is never reloaded. From here to the end, every caller keeps calling.
 	c.startNginx(t, c.admin.jeton(t, "gateway", "nginx", "--services", "*/*"), live)

@@ -138,6 +138,10 @@ var intendedDifferences = []difference{
 	{lines: "user create twin --new-password-file listed.txt", code: 1},
 	{lines: "backup save earlier.backup; account create lab/later; backup restore earlier.backup", code: 1},
 	{lines: "ca rotate", code: 1},
+	{lines: "account create lab/merged --replace", code: 64},
+	{lines: "role-mapping create mfa --role viewer --group a --claim amr=mfa; role-mapping update mfa --group b", code: 1},
+	{lines: "service create lab/reads --rule web:_accounts=lab/web_methods=GET; apply -f widened.yml", code: 1},
+	{lines: "account create lab/leaked; account disable lab/leaked; apply -f leaked.yml", prints: "No changes"},
 }
 
 // intendedWithoutANode are the differences while one of three nodes is down.
@@ -162,6 +166,8 @@ func TestAScriptMeetsTheIntendedDifferencesFromTheLatestRelease(t *testing.T) {
 		n.write("earlier.csv", "service_account,name,creation\nlab/web,again,2020-01-01T00:00:00Z\n")
 		n.write("keys.csv", "account,name,value,estado\nlab/web,dead,a-key-from-before-0123456789,revocada\n")
 		n.write("listed.txt", "lab/web/listed\n")
+		n.write("widened.yml", "services: {lab/reads: {allow: {web: {accounts: [lab/web]}}}}\n")
+		n.write("leaked.yml", "accounts: {lab/leaked: {}}\n")
 		must(t, os.MkdirAll(n.path("config"), 0o700))
 		n.command(program, append([]string{"users", "useradd", "twin", "-p", "a-long-password"}, n.local()...)...)
 		n.command(program, append([]string{"service-tokens", "create", "elastic/kibana", "twin"}, n.local()...)...)

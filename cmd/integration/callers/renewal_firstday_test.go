@@ -23,7 +23,8 @@ func (w world) monthly(t *testing.T, name string, flags ...string) (path string)
 
 // firstMinutes runs a guard and a proxy as shop/orders, and returns their logs.
 func (w world) firstMinutes(t *testing.T, environ []string, flags ...string) (logs []string) {
-	w.admin(t).Must("service", "create", "shop/other", "--replace", "--service-url", "https://other.example", "--rule", "orders: accounts=shop/orders")
+	admin := w.admin(t)
+	admin.Has(admin.Apply("services: {shop/other: {url: 'https://other.example', allow: {orders: {accounts: [shop/orders]}}}}"), 0)
 	upstream := testkit.Serve(t, http.NotFoundHandler())
 	for _, args := range [][]string{
 		{"guard", "shop/orders", "--listen", testkit.FreeAddress(t), "--upstream", upstream.URL},

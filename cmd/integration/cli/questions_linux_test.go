@@ -47,7 +47,6 @@ func TestAnUpdateAsksATerminalAndWarnsAScriptBeforeItDropsAValue(t *testing.T) {
 			{"service update shop/orders --rule", "web:accounts=shop/a", "web:accounts=shop/b", "shop/a from allow.web.accounts"},
 			{"account update shop/web --role", "a", "b", "a from roles"},
 			{"trust update shop/web/ci --role", "a", "b", "a from roles"},
-			{"trust update shop/web/ci --claim sub=1 --claim", "a=1", "b=1", "the whole condition claims.a (1)"},
 			{"role-mapping update staff --role", "a", "b", "a from roles"},
 			{"role-mapping update staff --group", "a", "b", "a from rules.groups"},
 			{"user update ann --role", "a", "b", "a from roles"},
@@ -66,7 +65,7 @@ func TestAnUpdateAsksATerminalAndWarnsAScriptBeforeItDropsAValue(t *testing.T) {
 		}
 		replies(w, "n", exit.OK, "service update shop/orders --public /b --public /c --rule other:accounts=shop/web --remove-rule web")
 		replies(w, "n", exit.OK, "role-mapping update staff --group b --group c --username ann --claim hd=example.com")
-		replies(w, "n", exit.OK, "service create shop/orders --replace --public /d")
+		replies(w, "n", exit.OK, "user create ann --replace --role c")
 	})
 }
 
@@ -80,8 +79,8 @@ func TestAnUpdateThatWidensOrEmptiesARecordSaysSoOnce(t *testing.T) {
 			{"role", "a --file " + role, "a --file " + testkit.TempFile(t, "{}"), "read from applications.app.privileges, and a/1 from applications.app.resources\n"},
 			{"role", "b --file " + role, "b --application app:read", "a/1 from applications.app.resources, which now has *"},
 			{"role", "c --file " + testkit.TempFile(t, `{"indices":[{"names":"i","privileges":["read"]}]}`), "c --file " + role, "i from indices.names"},
-			{"role-mapping", "m --role a --rules-file " + both, "m --group a --group b", `the whole condition rules ({"all":`},
-			{"service", "shop/a --rule 'web: roles=a methods=GET'", "shop/a --rule 'web: roles=a'", "the whole condition allow.web.methods (GET), which can widen access"},
+			{"role-mapping", "m --role a --rules-file " + both, "m --group a --group b --yes", `the condition {"field":{"groups":"a"}} and the condition`},
+			{"service", "shop/a --rule 'web: roles=a methods=GET'", "shop/a --rule 'web: roles=a' --yes", "the condition allow.web.methods (GET), which can widen access"},
 			{"service", "shop/b --public /a", "shop/b --public ''", "/a from public"},
 		} {
 			o.Must(typed(c.kind + " create " + c.created)...)

@@ -49,6 +49,14 @@ var questions = []question{
 	{"apply/apply.go confirm", "This deletes", "--yes", func(w commandtest.Operator) string {
 		return "apply --prune -f " + testkit.TempFile(w.T, "accounts: {shop/api: {}}")
 	}},
+	{"apply/apply.go confirm", "drops conditions", "--yes", func(w commandtest.Operator) string {
+		w.Succeeds("role-mapping create staff --role a --group a --claim amr=mfa")
+		return "apply -f " + testkit.TempFile(w.T, "role_mappings: {staff: {roles: a, rules: {field: {groups: a}}}}")
+	}},
+	{"record/drops.go ConfirmDrops", "drops the condition", "--yes", func(w commandtest.Operator) string {
+		w.Succeeds("role-mapping create staff --role a --group a --claim amr=mfa")
+		return "role-mapping update staff --group b"
+	}},
 	{"backup/backup_restore.go confirmRestore", "would delete or overwrite", "--yes", func(w commandtest.Operator) string {
 		backup := testkit.TempFile(w.T, w.Must("backup", "save", "-"))
 		w.Succeeds("token create shop/web/later")

@@ -401,7 +401,7 @@ func (f *farm) breakInSixWays() {
 	f.proxies[2] = sleeper
 	f.signal(sleeper, syscall.SIGSTOP)
 	// A service's owner takes away the rule for a proxy.
-	admit := []string{"service", "create", serviceName(6), "--replace", "--service-url", f.guards[6].url, "--rule"}
+	admit := []string{"service", "update", serviceName(6), "--service-url", f.guards[6].url, "--rule"}
 	f.Must(append(admit, "web: accounts=team6/other")...)
 	// A guard gets its renewable token in the environment, where nothing can replace it.
 	stuck := f.guards[4]

@@ -33,7 +33,7 @@ func TestAGuardBelievesOnlyTrustedProxies(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t)
-		s.admin().Must("service", "create", "shop/orders", "--replace", "--service-url", "https://orders.example", "--upstream", s.upstream, "--rule", "web: accounts=shop/web")
+		s.admin().Must("service", "update", "shop/orders", "--service-url", "https://orders.example", "--upstream", s.upstream, "--rule", "web: accounts=shop/web")
 		const claims = "X-Forwarded-For: 192.0.2.1, 192.0.2.7:4711\nX-Forwarded-For: 10.0.0.9\nX-Forwarded-Host: shop.example\nX-Forwarded-Proto: http\n"
 		const own = "X-Forwarded-For: 127.0.0.1\nX-Forwarded-Host: orders.example\nX-Forwarded-Proto: https\n"
 		log := filepath.Join(t.TempDir(), "access.log")
@@ -175,7 +175,7 @@ func TestTheLogsOfAGuardHaveNoCredentialThatIsInAPath(t *testing.T) {
 			})
 		}
 
-		s.admin().Must("service", "create", "shop/orders", "--replace", "--token-header", "X-Shop-Key")
+		s.admin().Must("service", "update", "shop/orders", "--token-header", "X-Shop-Key")
 		g.dial().ask(t, "GET /k/"+key, "of-an-end-user", "X-Shop-Key: "+key+"\n")
 		awaitInFile(t, file, `/k/[redacted]"`)
 	})

@@ -326,7 +326,7 @@ func TestAGuardWaitsForJetonAndFollowsItsTokenAndItsUpstream(t *testing.T) {
 		testkit.WriteFile(t, file, s.admin().Value("token", "create", "shop/orders/second"))
 		answers(t, g.admin+"/readyz", "", http.StatusOK, "")
 
-		s.admin().Must("service", "create", "shop/orders", "--replace", "--upstream", "http://"+testkit.FreeAddress(t))
+		s.admin().Must("service", "update", "shop/orders", "--upstream", "http://"+testkit.FreeAddress(t))
 		answers(t, service, s.web, http.StatusBadGateway, "")
 		w := g.dial()
 		for range 3 { // nobody reads these bodies, and the connection stays usable

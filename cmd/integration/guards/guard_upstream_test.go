@@ -83,7 +83,7 @@ func TestAGuardDoesNotFollowItsRecordToItself(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t)
 		g := s.guard()
-		s.admin().Must("service", "create", "shop/orders", "--replace", "--upstream", "http://"+strings.Replace(g.address, "127.0.0.1", "localhost", 1))
+		s.admin().Must("service", "update", "shop/orders", "--upstream", "http://"+strings.Replace(g.address, "127.0.0.1", "localhost", 1))
 		answers(t, "http://"+g.address, s.web, http.StatusBadGateway, "")
 		g.WaitLogged("the guard's own address: give that of the service with --upstream")
 	})

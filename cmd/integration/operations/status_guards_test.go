@@ -39,7 +39,7 @@ func TestStatusCountsGuardsAndNamesThoseWithoutALease(t *testing.T) {
 
 		// A guard that ignores a recall suspends its service's leases.
 		send(open("hanging"))
-		w.Must("service", "create", "shop/orders", "--replace", "--rule", "web: accounts=shop/web")
+		w.Must("service", "update", "shop/orders", "--rule", "web: accounts=shop/web")
 		open("next")
 		w.Has(w.Jeton("status"), exit.OK, `has delayed revocations: "next" of shop/orders at node0`, `the node's log names that guard`)
 	})

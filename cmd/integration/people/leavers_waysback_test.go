@@ -55,20 +55,20 @@ func TestNoWayBackInSurvivesTheRemedies(t *testing.T) {
 		// Bob touches each record after Ann, so its last writer says nothing about her.
 		ann.Succeeds("jeton role-mapping create written --group written --role superuser")
 		admin.Succeeds("jeton role-mapping create changed --group nobody --role superuser")
-		ann.Succeeds("jeton role-mapping create changed --replace --group changed")
+		ann.Succeeds("jeton role-mapping update changed --group changed")
 		story.Must(t, n, http.MethodPut, "/_security/role_mapping/as-bob", `{"enabled":true,"roles":["superuser"],"rules":{"field":{"groups":"as-bob"}}}`, asAnn, story.RunningAs("bob"))
 		for _, mapping := range []string{"written", "changed", "as-bob"} {
-			bob.Succeeds("jeton role-mapping create " + mapping + " --replace --role superuser,viewer")
+			bob.Succeeds("jeton role-mapping update " + mapping + " --role superuser,viewer")
 			ways["the mapping "+mapping] = signIn(mapping)
 		}
 		admin.Succeeds("jeton role-mapping create staff --group staff --role superuser")
-		ann.Succeeds("jeton role-mapping create staff --replace --role superuser") // changes nothing
+		ann.Succeeds("jeton role-mapping update staff --role superuser") // changes nothing
 
 		ci, annsKey := testissuer.Offline("https://ci.example", "ES256"), testissuer.Offline("https://ci.example", "RS256")
 		admin.Succeeds("jeton issuer create ci --issuer-url " + ci.URL + " --jwks-file " + keysOf(t, ci))
 		admin.Succeeds("jeton trust create ops/deploy/main --issuer ci --claim sub=main")
-		ann.Succeeds("jeton issuer create ci --replace --jwks-file " + keysOf(t, ci, annsKey))
-		bob.Succeeds("jeton issuer create ci --replace --audience " + audience)
+		ann.Succeeds("jeton issuer update ci --jwks-file " + keysOf(t, ci, annsKey))
+		bob.Succeeds("jeton issuer update ci --audience " + audience)
 		ways["a key of an issuer"] = jwtOf(annsKey, ci.URL, "main")
 		ways["a token created with that key"] = tokenBy(ways["a key of an issuer"], "shop/web", "by-key")
 
@@ -76,11 +76,11 @@ func TestNoWayBackInSurvivesTheRemedies(t *testing.T) {
 		cloudCA := testkit.TempFile(t, cloud.CA())
 		admin.Succeeds("jeton issuer create cloud --allow-private-addresses --issuer-url " + cloud.URL + " --ca-file " + cloudCA)
 		admin.Succeeds("jeton trust create ops/deploy/cloud --issuer cloud --claim sub=main")
-		ann.Succeeds("jeton issuer create cloud --replace --jwks-url " + annsServer.JWKSURL() + " --ca-file " + testkit.TempFile(t, annsServer.CA()))
+		ann.Succeeds("jeton issuer update cloud --jwks-url " + annsServer.JWKSURL() + " --ca-file " + testkit.TempFile(t, annsServer.CA()))
 		ways["a jwks_url"] = jwtOf(annsServer, cloud.URL, "main")
 
 		ann.Succeeds("jeton trust create shop/web/laptop --issuer ci --claim sub=ann")
-		bob.Succeeds("jeton trust create shop/web/laptop --replace --role superuser")
+		bob.Succeeds("jeton trust update shop/web/laptop --role superuser")
 		ways["a trust that Bob changed later"] = jwtOf(ci, ci.URL, "ann")
 
 		addUser(t, n, "reset", "superuser")
@@ -104,7 +104,7 @@ func TestNoWayBackInSurvivesTheRemedies(t *testing.T) {
 
 		ann.Succeeds("jeton account create shop/hers")
 		admin.Succeeds("jeton service create shop/orders --rule web:accounts=shop/web")
-		ann.Succeeds("jeton service create shop/orders --replace --public /admin")
+		ann.Succeeds("jeton service update shop/orders --public /admin")
 
 		list := admin.Succeeds("jeton user disable ann").Stderr
 		testkit.WantIn(t, list, "role mapping written", "role mapping changed", "role mapping as-bob", "issuer ci", "issuer cloud", "trust shop/web/laptop",
@@ -184,9 +184,9 @@ func TestATeamThatOnlyRemovesARuleIsNotAWriter(t *testing.T) {
 		admin.Succeeds("jeton role create shop --manage shop/*")
 		admin.Succeeds("jeton service create shop/orders --rule a:accounts=shop/a --rule b:accounts=shop/b")
 		carol := addUser(t, n, "carol", "shop")
-		carol.Succeeds("jeton service create shop/orders --replace --remove-rule a")
+		carol.Succeeds("jeton service update shop/orders --remove-rule a")
 		wantNotIn(t, admin.Succeeds("jeton user left-behind carol").Stdout, "shop/orders")
-		carol.Succeeds("jeton service create shop/orders --replace --rule c:accounts=shop/c")
+		carol.Succeeds("jeton service update shop/orders --rule c:accounts=shop/c")
 		testkit.WantIn(t, admin.Succeeds("jeton user left-behind carol").Stdout, "shop/orders")
 	})
 }

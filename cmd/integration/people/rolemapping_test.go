@@ -44,7 +44,7 @@ func mappingsFromFlags(t *testing.T, admin commandtest.Operator) {
 	admin.Exits(exit.OK, "role-mapping create platform --group R&D --role superuser", "created")
 	admin.Exits(exit.OK, "role-mapping list", "platform", "superuser", `{"field":{"groups":["R&D"]}}`)
 	admin.Exits(exit.Failed, "role-mapping create platform --group other --role viewer", "role mapping platform already exists")
-	admin.Exits(exit.OK, "role-mapping create platform --replace --enabled=false", "was merged")
+	admin.Exits(exit.OK, "role-mapping update platform --enabled=false", "was updated")
 	admin.Exits(exit.OK, "role-mapping show platform -o json", `"name": "platform"`, `"enabled": false`, "superuser", "groups")
 	saved := filepath.Join(t.TempDir(), "backup")
 	admin.Must("backup", "save", saved)
@@ -90,7 +90,7 @@ func mappingsFromFiles(t *testing.T, admin commandtest.Operator) {
 
 	const file = `
 role_mappings:
-  platform: {roles: [superuser], rules: {field: {groups: [042, "7"]}}}
+  platform: {enabled: true, roles: [superuser], rules: {field: {groups: [042, "7"]}}}
   staff:
     roles: [viewer, nobodys]
     rules: {all: [{except: {field: {"metadata.oidc(guest)": [true, 1.50]}}}]}

@@ -119,17 +119,3 @@ func TestAPlanSearchesOnlySoManyRulesOfAnotherTeam(t *testing.T) {
 		}
 	})
 }
-
-func TestReplaceNamesTheAccessThatStays(t *testing.T) {
-	testkit.Virtual(t, func(t *testing.T) {
-		o := commandtest.NewOperator(t).WithAccounts("shop/web")
-		const merged = "shop/orders was merged with its previous settings\n"
-		const replace, web = "service create shop/orders --replace", "--rule=web: accounts=shop/web"
-		o.Must("service", "create", "shop/orders", "--rule", "all: accounts=*/*", "--public", "/docs")
-		o.Has(o.Do(replace, web), 0, "was merged", "these rules stay: all;", "these paths stay public: /docs;")
-		o.Has(o.Do(replace+" -o json"), 0, `"replaced"`, "these rules stay: all, web;")
-		o.Do(replace, web, "--remove-rule", "all", "--public", "").Expect(t, 0, merged, "no longer be public")
-		o.Do(replace, web).Expect(t, 0, merged, "")
-		o.Calls("nobody", "GET /docs", 401)
-	})
-}

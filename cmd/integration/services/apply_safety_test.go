@@ -128,8 +128,8 @@ accounts: {less/a: {roles: [viewer, editor], trusts: {t: {issuer: github, claims
 		exit.Failed, "because of 1 error", "trust less/a/new")
 	a.Has(team.Apply("accounts: {less/a: {roles: viewer, trusts: {"+narrower+"}}}"), exit.OK, "2 to update", "Applied.")
 	a.Must("account", "create", "less/b", "--role", "viewer,editor")
-	team.Jeton("account", "create", "less/b", "--replace", "--role", "viewer").Expect(a.T, exit.OK, "less/b was merged with its previous settings\n", "")
+	team.Jeton("account", "update", "less/b", "--role", "viewer").Expect(a.T, exit.OK, "less/b was updated\n", "drops editor")
 	team.Must("account", "disable", "less/a")
 	a.Has(team.Jeton("account", "enable", "less/a"), exit.Failed, "may not grant the role [viewer]")
-	a.Has(team.Apply("accounts: {less/a: {roles: viewer}}", "--dry-run"), exit.Failed, "may not grant the role [viewer]")
+	a.Has(team.Apply("accounts: {less/a: {enabled: true, roles: viewer}}", "--dry-run"), exit.Failed, "may not grant the role [viewer]")
 }

@@ -126,11 +126,11 @@ accounts:
 	a.Apply(file, "--check").Expect(a.T, exit.OK, unchanged, "")
 
 	trust := a.Value("trust", "show", "drift/ci/main", "-o", "json")
-	a.Must("account", "disable", "drift/ci")
+	a.Must("account", "update", "drift/ci", "--description", "by hand")
 	a.Must("trust", "create", "drift/ci/by-hand", "--issuer", "github", "--claim", "repository_id=7", "--claim", "event_name=push")
 	a.Has(a.Apply("roles: {auditor: {cluster: [read_security]}}"), exit.OK)
 	auditor := a.as("audit/ci", "auditor")
-	a.Has(auditor.Apply(file, "--check"), exit.Drift, "enabled: false -> true", "- trust drift/ci/by-hand")
+	a.Has(auditor.Apply(file, "--check"), exit.Drift, `description: "by hand" -> `, "- trust drift/ci/by-hand")
 	a.Has(auditor.Apply(file, "--dry-run"), exit.Failed, "stdin:5: account drift/ci: action [")
 	a.Has(a.Apply(file), exit.OK, "Plan: 0 to create, 1 to update, 1 to delete.")
 	if now := a.Value("trust", "show", "drift/ci/main", "-o", "json"); now != trust {
@@ -174,7 +174,7 @@ func pruningAsksFirst(a applying) {
 
 	// Somebody changes the account while the question is open.
 	answer := io.MultiReader(readerFunc(func([]byte) (int, error) {
-		a.Must("account", "create", "prune/b", "--replace", "--description", "still needed")
+		a.Must("account", "update", "prune/b", "--description", "still needed")
 		return 0, io.EOF
 	}), strings.NewReader("y\n"))
 	var out strings.Builder

@@ -278,8 +278,10 @@ func (s subject) survivesExportAndApply() {
 		s.admin.Must("apply", "--check", "-f", file)
 
 		s.put(1-example, "", http.StatusOK)
-		s.admin.Must("apply", "-f", file)
-		s.expectETag("after apply has changed it back", exported)
+		s.admin.Must("apply", "--yes", "-f", file)
+		if !strings.Contains(s.kind.Examples[1-example], `"enabled": false`) { // an export enables nothing
+			s.expectETag("after apply has changed it back", exported)
+		}
 		s.delete("", http.StatusOK)
 		s.admin.Must("apply", "-f", file)
 		s.expectETag("after apply has created it again", exported)

@@ -63,7 +63,7 @@ func TestANewKindGetsItsCommandsFromItsRow(t *testing.T) {
 		run("door create shop/front --colour blue").Expect(t, exit.Failed, "", "door shop/front already exists; change it with 'jeton door update'")
 		shows("door show shop/front", "open         yes\n", `labels       {"floor":"1"}`, " by elastic\n")
 
-		shows("door create shop/front --replace --open=false", "shop/front was merged with its previous settings")
+		shows("door update shop/front --open=false", "shop/front was updated")
 		run("door list").Expect(t, exit.OK, ""+
 			"NAME        DESCRIPTION  COLOUR  OPEN  GUESTS\n"+
 			"shop/front  -            red     no    kim,lee\n", "")
@@ -98,10 +98,10 @@ func TestCommandsKeepTheFieldsOfANewerRelease(t *testing.T) {
 	}))
 	defer node.Close()
 	for line, want := range map[string]string{
-		"account disable a/b":                          `{"enabled":false,` + newer + `,"roles":[]}`,
-		"account create a/b --replace --description d": `{"description":"d","enabled":true,` + newer + `,"roles":[]}`,
-		"trust create a/b/t --replace --single-use":    `{"issuer":"i",` + newer + `,"single_use":true}`,
-		"issuer create i --replace --audience a":       `{"audience":"a","jwks":{},` + newer + `}`,
+		"account disable a/b":                `{"enabled":false,` + newer + `,"roles":[]}`,
+		"account update a/b --description d": `{"description":"d","enabled":true,` + newer + `,"roles":[]}`,
+		"trust update a/b/t --single-use":    `{"issuer":"i",` + newer + `,"single_use":true}`,
+		"issuer update i --audience a":       `{"audience":"a","jwks":{},` + newer + `}`,
 	} {
 		if o := commandtest.Jeton(t, []string{"JETON_URL=" + node.URL}, "", strings.Fields(line)...); o.Code != exit.OK {
 			t.Fatalf("%s: %+v", line, o)

@@ -88,7 +88,7 @@ func TestACommandThatFindsNothingToRevokeStillWarns(t *testing.T) {
 		w.Prints(w.Apply(other, "--prune", "--yes"), 0, "No changes", catalogWarning)
 
 		for _, line := range []string{
-			"service create shop/catalog --replace --remove-rule web", "service delete shop/catalog",
+			"service update shop/catalog --remove-rule web", "service delete shop/catalog",
 			"account disable mall/gone", "account delete mall/gone", "account delete mall/gone --force",
 			"token rotate shop/web/gone", "token rotate mall/gone/t", "trust delete shop/web/gone",
 			"issuer refresh gone", "issuer delete gone", "role delete gone",
@@ -190,7 +190,7 @@ func TestARefreshOfKeysIsARevocation(t *testing.T) {
 
 		platform.SetDown(true)
 		w.Prints(w.Do("issuer refresh ci"), 1, "the leader cannot get the keys of ci", catalogWarning)
-		if o := w.Do("issuer create ci --replace"); o.Code != 0 || strings.Count(o.Stderr, "the leader cannot get the keys of ci") != 1 {
+		if o := w.Do("issuer update ci --allow-private-addresses"); o.Code != 0 || strings.Count(o.Stderr, "the leader cannot get the keys of ci") != 1 {
 			t.Errorf("expected one warning about the fetch: %+v", o)
 		}
 	})

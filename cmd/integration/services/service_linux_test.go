@@ -18,7 +18,7 @@ func TestOnATerminalAChangeAsksBeforeItCutsOffACaller(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		w := commandtest.NewOperator(t).WithAccounts("shop/web")
 		w.Must("role", "create", "reader")
-		w.Must("account", "create", "shop/web", "--replace", "--role", "reader")
+		w.Must("account", "update", "shop/web", "--role", "reader")
 		w.Must("service", "create", "shop/orders", "--rule", "web: roles=reader", "--rule", "idle: accounts=shop/idle")
 		w.Calls("shop/web", "GET /", http.StatusOK)
 		file := filepath.Join(t.TempDir(), "orders.yml")
@@ -30,15 +30,15 @@ func TestOnATerminalAChangeAsksBeforeItCutsOffACaller(t *testing.T) {
 			code, status int
 		}{
 			{"service delete shop/orders", "n", exit.Failed, http.StatusOK},
-			{"service create shop/orders --replace --remove-rule web", "n", exit.Failed, http.StatusOK},
+			{"service update shop/orders --remove-rule web", "n", exit.Failed, http.StatusOK},
 			{"account delete shop/web --force", "n", exit.Failed, http.StatusOK},
-			{"account create shop/web --replace --role other", "n", exit.Failed, http.StatusOK},
+			{"account update shop/web --role other", "n", exit.Failed, http.StatusOK},
 			{"apply -f " + file, "n", exit.Failed, http.StatusOK},
-			{"service create shop/orders --replace --remove-rule idle", "n", exit.OK, http.StatusOK},
+			{"service update shop/orders --remove-rule idle", "n", exit.OK, http.StatusOK},
 			{"account disable shop/web", "n", exit.OK, http.StatusUnauthorized},
 			{"account enable shop/web", "n", exit.OK, http.StatusOK},
-			{"account create shop/web --replace --role other --yes", "n", exit.OK, http.StatusForbidden},
-			{"account create shop/web --replace --role reader", "n", exit.OK, http.StatusOK},
+			{"account update shop/web --role other --yes", "n", exit.OK, http.StatusForbidden},
+			{"account update shop/web --role reader --role other", "n", exit.OK, http.StatusOK},
 			{"apply -f " + file, "y", exit.OK, http.StatusForbidden},
 		} {
 			terminal := commandtest.PTYWithInput(t, step.typed+"\n")

@@ -48,14 +48,14 @@ func TestAChangeSaysThatAServiceWillNotGetItsOldKeys(t *testing.T) {
 			command string
 			warns   bool
 		}{
-			{"shop/live --observe", true},
-			{"shop/live --replace --public /healthz", false},
-			{"shop/new", false},
-			{"shop/keys --observe --forward-keys", false},
-			{"shop/keys --replace --mode enforce", false},
-			{"shop/keys --replace --mode enforce --forward-keys=false", true},
+			{"create shop/live --observe", true},
+			{"update shop/live --public /healthz", false},
+			{"create shop/new", false},
+			{"create shop/keys --observe --forward-keys", false},
+			{"update shop/keys --mode enforce", false},
+			{"update shop/keys --mode enforce --forward-keys=false", true},
 		} {
-			if o := w.Prints(w.Do("service create "+step.command), exit.OK); strings.Contains(o.Stderr, "--forward-keys") != step.warns {
+			if o := w.Prints(w.Do("service "+step.command), exit.OK); strings.Contains(o.Stderr, "--forward-keys") != step.warns {
 				t.Errorf("%s: %+v", step.command, o)
 			}
 		}

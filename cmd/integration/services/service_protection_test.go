@@ -44,14 +44,14 @@ func TestAChangeSaysWhatProtectionItTakesAway(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		w := commandtest.NewOperator(t).WithAccounts("shop/web")
 		warnsOnce(t, w, w.Do("service create shop/orders --rule", "web: accounts=shop/web methods=GET"))
-		warnsOnce(t, w, w.Do("service create shop/orders --replace --public /admin --rule", "web: accounts=shop/web"),
+		warnsOnce(t, w, w.Do("service update shop/orders --yes --public /admin --rule", "web: accounts=shop/web"),
 			"[/admin] becomes public", "no longer limited by [methods]")
 
 		warnsOnce(t, w, w.Do("settings set oauth.issuer=https://jeton.example service_token.max_lifetime="), "need not expire")
 		const trust = "issuers: {github: {preset: github, jwks_url: 'https://localhost:1/keys'}}\n" +
 			"accounts: {shop/web: {trusts: {main: {issuer: github, claims: {repository_id: 1, event_name: push"
 		warnsOnce(t, w, w.Apply(trust+", ref: refs/heads/main}, single_use: true, roles: []}}}}"))
-		warnsOnce(t, w, w.Apply(trust+", environment: live}}}}}"), "by the claim [ref]", "without [single_use]", "limited by [roles]")
+		warnsOnce(t, w, w.Apply(trust+", environment: live}}}}}", "--yes"), "by the claim [ref]", "without [single_use]", "limited by [roles]")
 	})
 }
 
@@ -65,8 +65,9 @@ func TestTheSyntaxOfOtherProductsGetsJetonsSpelling(t *testing.T) {
 		w.Has(w.Apply("services:\n  shop/carts:\n    public:\n      - /healthz\n      - /docs/v[0-9]\n"), exit.Failed, ":5: service shop/carts: the value [/docs/v[0-9]] in [public]")
 		w.Prints(w.Do("service create shop/stock --rule", "a: accounts=cluster.local/ns/shop/sa/web"), exit.Failed, "Jeton spells it shop/web")
 
+		w.Must("service", "create", "shop/negated")
 		for _, rule := range []string{"accounts=!shop/web", "roles=!shop-admin", "roles=a methods=!DELETE", "roles=a paths=!/admin", "roles=a notPaths=/admin", "roles=a paths!=/admin"} {
-			o := w.Do("service create shop/negated --replace --rule", "a: "+rule)
+			o := w.Do("service update shop/negated --yes --rule", "a: "+rule)
 			if !strings.Contains(o.Stderr, "no negations") || strings.Contains(o.Stderr, "did you mean") {
 				t.Errorf("%s: %s", rule, o.Stderr)
 			}

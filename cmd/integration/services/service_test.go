@@ -20,8 +20,8 @@ func TestALiveServiceIsObservedAndThenProtected(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		w := commandtest.NewOperator(t).WithAccounts("shop/web", "shop/idle", "billing/report", "billing/audit")
 		w.Prints(w.Do("service create shop/orders --service-url https://orders.example --upstream http://127.0.0.1:8080 --observe"), exit.OK, "was created", "not protected")
-		w.Prints(w.Do("service create shop/orders --replace --forward-keys --public /healthz --description", "Takes: #orders",
-			"--rule", "reports: accounts=billing/* methods=GET paths=/invoices", "--rule", "idle: accounts=shop/idle"), exit.OK, "was merged with its previous settings")
+		w.Prints(w.Do("service update shop/orders --forward-keys --public /healthz --description", "Takes: #orders",
+			"--rule", "reports: accounts=billing/* methods=GET paths=/invoices", "--rule", "idle: accounts=shop/idle"), exit.OK, "was updated")
 		w.Prints(w.Do("service list"), exit.OK, "shop/orders observe 2 https://orders.example http://127.0.0.1:8080 Takes")
 		w.Prints(w.Do("service show shop/orders"), exit.OK, "observe: not protected", "public /healthz", "reports billing/* (any) GET /invoices")
 		w.Prints(w.Do("service suggest shop/orders"), exit.OK, "allow: {}", "refuse every request")
@@ -100,7 +100,7 @@ func TestTheURLOfAServiceIsNeverTakenForThatOfTheNode(t *testing.T) {
 		w.Prints(w.Do("service create shop/a --service-url", backend.URL), exit.OK, "was created")
 		for _, line := range []string{
 			"service create shop/b --url URL", "service --url URL create shop/b", "--url URL service create shop/b",
-			"service create shop/a --replace --url=URL", "service update shop/a --url URL", "service update shop/a --observe --url=",
+			"service update shop/a --url=URL", "service update shop/a --url URL", "service update shop/a --observe --url=",
 			"service create shop/b --service-url https://b.example --node-url " + node + " --url URL",
 		} {
 			w.Prints(w.Do(strings.ReplaceAll(line, "URL", backend.URL)), exit.Usage, "--url is ambiguous", "--service-url", "--node-url")
@@ -109,7 +109,7 @@ func TestTheURLOfAServiceIsNeverTakenForThatOfTheNode(t *testing.T) {
 
 		w.Terminal = w.With("JETON_URL=" + backend.URL)
 		w.Prints(w.Do("service create shop/b --service-url", backend.URL), exit.Usage, "--node-url")
-		w.Prints(w.Do("service create shop/a --replace --upstream", "http://127.0.0.1:8080", "--node-url", node), exit.OK, "was merged with its previous settings")
+		w.Prints(w.Do("service update shop/a --upstream", "http://127.0.0.1:8080", "--node-url", node), exit.OK, "was updated")
 		w.FollowAdvice(w.Do("service show shop/c --url", node).Stderr)
 		w.Prints(w.Do("service list --node-url", node), exit.OK, "shop/a enforce 0 "+backend.URL, "shop/c enforce 0 - -")
 		w.Prints(w.Do("service create shop/d --node-url", "orders.example"), exit.Usage, "that flag is --node-url")
@@ -125,26 +125,26 @@ func TestAChangeSaysWhomItCutsOff(t *testing.T) {
 		cluster := nodetest.Start(t, 3)
 		w := commandtest.OperatorAt(t, cluster.Leader()).WithAccounts("shop/web", "shop/app", "billing/report")
 		w.Must("role", "create", "reader")
-		w.Must("account", "create", "billing/report", "--replace", "--role", "reader")
+		w.Must("account", "update", "billing/report", "--role", "reader")
 		w.Must("service", "create", "shop/orders", "--public", "/healthz", "--rule", "web: accounts=shop/web,shop/app", "--rule", "read: roles=reader")
 		for account := range w.Tokens {
 			w.Calls(account, "GET /orders", http.StatusOK)
 		}
 		cutOff := func(account, callee string) string { return "warning: " + account + " called " + callee + " " }
 
-		w.Prints(w.Do("service create shop/orders --replace --remove-rule wbe"), exit.Failed, "has no rule wbe")
-		w.Prints(w.Do("service create shop/orders --replace --rule", "web: account=shop/web"), exit.Usage, "accounts=")
-		w.Prints(w.Do("service create shop/orders --replace --rule", "web: accounts=shop/web methods="), exit.Failed, "[methods]")
-		w.Prints(w.Do("service create shop/orders --replace --public", ""), exit.OK, "[/healthz] would no longer be public")
+		w.Prints(w.Do("service update shop/orders --remove-rule wbe"), exit.Failed, "has no rule wbe")
+		w.Prints(w.Do("service update shop/orders --rule", "web: account=shop/web"), exit.Usage, "accounts=")
+		w.Prints(w.Do("service update shop/orders --rule", "web: accounts=shop/web methods="), exit.Failed, "[methods]")
+		w.Prints(w.Do("service update shop/orders --public", ""), exit.OK, "[/healthz] would no longer be public")
 		w.Prints(w.Apply("services: {shop/other: {}}", "--prune", "--dry-run"), exit.OK, "- service shop/orders", "service shop/orders: shop/web called this ")
 		w.Prints(w.Apply("accounts: {shop/web: {}}", "--prune", "--dry-run"), exit.OK, "account shop/app: shop/app called shop/orders ")
-		w.Prints(w.Do("account create billing/report --replace --role", ""), exit.OK, cutOff("billing/report", "shop/orders"), "1 time this week, and would be refused")
+		w.Prints(w.Do("account update billing/report --role", ""), exit.OK, cutOff("billing/report", "shop/orders"), "1 time this week, and would be refused")
 		w.Prints(w.Do("account disable shop/app"), exit.OK, cutOff("shop/app", "shop/orders"))
 		w.Must("account", "enable", "shop/app")
 		w.Prints(w.Do("account delete shop/app --force"), exit.OK, cutOff("shop/app", "shop/orders"), "was deleted")
-		w.Prints(w.Do("service create shop/orders --replace --remove-rule web"), exit.OK, cutOff("shop/web", "this"))
+		w.Prints(w.Do("service update shop/orders --remove-rule web"), exit.OK, cutOff("shop/web", "this"))
 		w.Calls("shop/web", "GET /orders", http.StatusForbidden)
-		w.Must("service", "create", "shop/orders", "--replace", "--rule", "web: accounts=shop/web")
+		w.Must("service", "update", "shop/orders", "--rule", "web: accounts=shop/web")
 
 		cluster.Follower().Stop()
 		w.Prints(w.Do("service callers shop/orders"), exit.Failed, "INCOMPLETE")
@@ -221,6 +221,6 @@ func TestATeamAppliesItsSuggestion(t *testing.T) {
 		}
 		w.Prints(w.Apply(w.Must("service", "suggest", "shop/orders")), exit.OK, "Applied.")
 		w.Prints(w.Do("service show shop/orders"), exit.OK, "mode enforce", "a-b-c a-b/c ", "a-b-c-2 a/b-c ")
-		w.Prints(w.Do("service create shop/orders --replace --remove-rule a-b-c"), exit.OK, "a-b/c called this ")
+		w.Prints(w.Do("service update shop/orders --remove-rule a-b-c"), exit.OK, "a-b/c called this ")
 	})
 }

@@ -31,7 +31,7 @@ func TestATeamManagesItsNamespaceFromTheCommandLine(t *testing.T) {
 
 		ann := admin.As("ann", "a-new-password")
 		ann.Jeton("account", "create", "shop/api", "--role", "shop-raed").Expect(t, exit.OK, "shop/api was created\n", "did you mean shop-read?")
-		ann.Jeton("account", "create", "shop/api", "--replace", "--role", "shop-read").Expect(t, exit.OK, "shop/api was merged with its previous settings\n", "")
+		ann.Jeton("account", "update", "shop/api", "--role", "shop-read").Expect(t, exit.OK, "shop/api was updated\n", "drops shop-raed")
 		ann.Jeton("account", "create", "shop/root", "--role", "superuser").Expect(t, exit.Failed, "", "because it may not grant the role [superuser] to [shop/root]")
 		ann.Jeton("token", "create", "billing/api/mine").Expect(t, exit.Failed, "", "because the service account [billing/api] is not delegated to it")
 		for _, command := range []string{"token create shop/api/a", "token rotate shop/api/a", "token list shop/api", "token inspect shop/api", "account disable shop/api"} {

@@ -29,21 +29,21 @@ func commandsLoseNoUpdate(a applying) {
 	a.Must("account", "create", "racing/another") // listed first, with another ETag
 	a.Must("account", "create", "racing/ci")
 
-	a.Has(run(after("account create racing/ci --replace --role superuser"), "account disable racing/ci"), exit.OK)
+	a.Has(run(after("account update racing/ci --role superuser"), "account disable racing/ci"), exit.OK)
 	a.Has(run(a, "account show racing/ci -o json"), exit.OK, `"superuser"`, `"enabled": false`)
 
 	a.Must("account", "enable", "racing/ci")
-	a.Has(run(after("account disable racing/ci"), "account create racing/ci --replace --description mine"), exit.OK)
+	a.Has(run(after("account disable racing/ci"), "account update racing/ci --description mine"), exit.OK)
 	a.Has(run(a, "account show racing/ci -o json"), exit.OK, `"mine"`, `"enabled": false`)
 
 	for _, account := range []string{"racing/ci", "elastic/fleet-server"} {
 		a.Has(run(a, "trust create "+account+"/t --issuer github --claim repository_id=1 --claim event_name=push"), exit.OK)
-		a.Has(run(a, "trust create "+account+"/t --replace --description first"), exit.OK, "was merged with its previous settings")
+		a.Has(run(a, "trust update "+account+"/t --description first"), exit.OK, "was updated")
 	}
-	a.Has(run(after("trust create racing/ci/t --replace --claim repository_id=2 --claim event_name=push"), "trust create racing/ci/t --replace --description mine"), exit.OK)
+	a.Has(run(after("trust update racing/ci/t --claim repository_id=2 --claim event_name=push"), "trust update racing/ci/t --description mine"), exit.OK)
 	a.Has(run(a, "trust show racing/ci/t -o json"), exit.OK, `"mine"`, `"repository_id": "2"`)
 
-	a.Has(run(after("issuer create github --replace --audience theirs"), "issuer create github --replace --preset github"), exit.OK)
+	a.Has(run(after("issuer update github --audience theirs"), "issuer update github --preset github"), exit.OK)
 	a.Has(run(a, "issuer show github -o json"), exit.OK, `"audience": "theirs"`)
 
 	a.Has(run(after("account delete racing/ci --force"), "account enable racing/ci"), exit.Failed, "account racing/ci does not exist")

@@ -79,13 +79,14 @@ func (r *run) putMapping(name string, m spec.Mapping) {
 		rules = `{"all":[{"field":{"username":"*"}},{"except":` + rules + `}]}`
 	}
 	r.tell("%s", rules)
-	if present, exists := r.state().Mappings[name]; exists && present.Disabled == m.Disabled && r.oneIn(2) {
+	present, exists := r.state().Mappings[name]
+	if exists && present.Disabled == m.Disabled && r.oneIn(2) {
 		r.putWithoutEnabled(change{about: nobody, effect: func(s *spec.State) bool { return s.PutMapping(name, m) }},
 			"/_security/role_mapping/"+name, map[string]any{"roles": m.Roles, "rules": json.RawMessage(rules)})
 		return
 	}
 	r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.PutMapping(name, m) }},
-		"role-mapping", "create", name, "--replace", "--rules-file", r.file("rules.json", rules), "--role", strings.Join(m.Roles, ","), fmt.Sprint("--enabled=", !m.Disabled))
+		append(put("role-mapping", name, exists), "--rules-file", r.file("rules.json", rules), "--role", strings.Join(m.Roles, ","), fmt.Sprint("--enabled=", !m.Disabled))...)
 }
 
 func signIn(r *run) {

@@ -50,11 +50,19 @@ func (r *run) setRoles(by, name string, roles []string) {
 	r.jeton(change{
 		by: by, about: spec.Subject{Account: name}, revokes: exists, reduces: exists && len(spec.Narrowing(roles).Of(present.Roles)) == len(roles),
 		effect: func(s *spec.State) bool {
-			a := s.Accounts[name]
+			a, found := s.Accounts[name]
 			a.Roles = roles
-			return isNew(before.Accounts, s.Accounts, name) || s.PutAccount(name, a)
+			return isNew(before.Accounts, s.Accounts, name) || (found == exists && s.PutAccount(name, a))
 		},
-	}, "account", "create", name, "--replace", "--role", strings.Join(roles, ","))
+	}, append(put("account", name, exists), "--role", strings.Join(roles, ","))...)
+}
+
+// put begins the command that creates a record, or changes it without a question.
+func put(kind, name string, exists bool) []string {
+	if exists {
+		return []string{kind, "update", name, "--yes"}
+	}
+	return []string{kind, "create", name}
 }
 
 // isNew reports whether a change has created a record that another state has. The model also applies a change to
@@ -70,7 +78,7 @@ func describeAccount(r *run) {
 	if _, exists := r.state().Accounts[name]; exists {
 		r.jeton(change{by: r.owner(name), about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool {
 			return s.EditAccount(name, func(a *spec.Account) { a.Description = text })
-		}}, "account", "create", name, "--replace", "--description", text)
+		}}, "account", "update", name, "--description", text)
 	}
 }
 
@@ -225,10 +233,10 @@ func (r *run) edit(by, name string, e edit) {
 		by: by, about: spec.Subject{Service: name, Nobody: e.harmless}, revokes: exists && !e.harmless,
 		reduces: exists && e.reduces != nil && e.reduces(present),
 		effect: func(s *spec.State) bool {
-			service := s.Services[name]
-			return isNew(before.Services, s.Services, name) || e.apply(&service) && s.PutService(name, service, r.now())
+			service, found := s.Services[name]
+			return isNew(before.Services, s.Services, name) || (found == exists && e.apply(&service) && s.PutService(name, service, r.now()))
 		},
-	}, append([]string{"service", "create", name, "--replace"}, e.flags...)...)
+	}, append(put("service", name, exists), e.flags...)...)
 }
 
 func deleteService(r *run) {
@@ -292,6 +300,6 @@ func applyFile(r *run) {
 func (r *run) apply(file string, c change, effect func(before, s *spec.State) bool) {
 	before := r.state()
 	c.revokes, c.effect = true, func(s *spec.State) bool { return effect(before, s) }
-	r.jeton(c, "apply", "-f", file)
+	r.jeton(c, "apply", "--yes", "-f", file)
 	r.repeat = func() { r.apply(file, c, effect) }
 }

@@ -123,8 +123,8 @@ func trespass(r *run) {
 	args := pick(r,
 		[]string{"token", "create", "shop/web/b"}, []string{"token", "revoke", "shop/web", "a"},
 		[]string{"account", "disable", "shop/web"}, []string{"service", "delete", "shop/orders"},
-		[]string{"service", "create", "shop/catalog", "--replace", "--rule", "b: accounts=billing/*"},
-		[]string{"account", "create", "billing/report", "--replace", "--role", "shop-admin"},
+		[]string{"service", "update", "shop/catalog", "--rule", "b: accounts=billing/*"},
+		[]string{"account", "update", "billing/report", "--role", "shop-admin"},
 		[]string{"role", "delete", "reader"}, []string{"service", "rotate-roots", "--yes"},
 	)
 	r.jeton(change{by: "billing", effect: func(*spec.State) bool { return false }}, args...)

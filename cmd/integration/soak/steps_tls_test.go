@@ -121,7 +121,8 @@ func changeTLS(r *run) {
 	toggle := setTLS(!r.state().Services[name].AutoTLS)
 	switch team, _, _ := strings.Cut(name, "/"); {
 	case r.oneIn(4):
-		r.jeton(change{by: team, effect: func(*spec.State) bool { return false }}, "service", "create", name, "--replace", toggle.flags[0])
+		_, exists := r.state().Services[name]
+		r.jeton(change{by: team, effect: func(*spec.State) bool { return false }}, append(put("service", name, exists), toggle.flags[0])...)
 	case r.estate != nil && !r.estate.autoTLS: // its callers would refuse the guards for the rest of the run
 	case r.oneIn(2):
 		r.edit("", name, toggle)

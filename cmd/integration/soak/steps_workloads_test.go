@@ -19,13 +19,13 @@ func putIssuer(r *run) { r.putIssuer(pick(r, publicURL, publicURL, publicURL, ot
 // putIssuer pastes the platform's keys in the calendar. In the estate, the leader fetches them.
 func (r *run) putIssuer(audience string) {
 	issuer := spec.Issuer{ID: r.newID(), Audience: audience, Keys: r.keys, Fetches: r.estate != nil}
-	args := []string{"issuer", "create", "platform", "--replace", "--issuer-url", r.platform.URL, "--audience", audience}
+	created := r.state().Issuer.ID == 0
+	args := append(put("issuer", "platform", !created), "--issuer-url", r.platform.URL, "--audience", audience)
 	if r.estate == nil {
 		args = append(args, "--jwks-file", r.file("keys.json", string(r.platform.JWKS())))
 	} else {
 		args = append(args, "--ca-file", r.file("platform.crt", r.platform.CA()), "--allow-private-addresses")
 	}
-	created := r.state().Issuer.ID == 0
 	r.jeton(change{effect: func(s *spec.State) bool { return created && s.Issuer.ID != 0 || s.PutIssuer(issuer) }}, args...)
 }
 
@@ -74,12 +74,12 @@ func putTrust(r *run) {
 
 func (r *run) putTrust(by string, name spec.Name, t spec.Trust) {
 	t.ID = r.newID()
-	args := []string{"trust", "create", name.Account + "/" + name.Name, "--replace", "--issuer", "platform", "--claim", "sub=" + t.Subject,
-		fmt.Sprint("--single-use=", t.SingleUse), "--description=" + t.Description}
+	present, exists := r.state().Trusts[name]
+	args := append(put("trust", name.Account+"/"+name.Name, exists), "--issuer", "platform", "--claim", "sub="+t.Subject,
+		fmt.Sprint("--single-use=", t.SingleUse), "--description="+t.Description)
 	if t.Only != nil {
 		args = append(args, "--role", strings.Join(t.Only, ","))
 	}
-	present, exists := r.state().Trusts[name]
 	after := r.state().Clone()
 	after.PutTrust(name, t)
 	onlyDescribed := exists && after.Trusts[name].ID == present.ID

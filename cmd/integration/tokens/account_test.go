@@ -31,7 +31,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 		run("account", "create", "apps/ci", "--role", "inventory-read").Expect(t, exit.OK, "apps/ci was created\n", "warning: role inventory-read does not exist; check the name in 'jeton role list', or create it with: jeton role create inventory-read")
 		done("inventory-read was created\n", "role", "create", "inventory-read", "--application", "inventory:read")
 		fails("account apps/ci already exists; change it with 'jeton account update'", "account", "create", "apps/ci")
-		done("apps/ci was merged with its previous settings\n", "account", "create", "apps/ci", "--replace", "--description", "builds the inventory")
+		done("apps/ci was updated\n", "account", "update", "apps/ci", "--description", "builds the inventory")
 		const table = "" +
 			"NAME     ENABLED  ROLES           DESCRIPTION\n" +
 			"apps/ci  yes      inventory-read  builds the inventory\n"
@@ -56,7 +56,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 		}
 		done("apps/ci was disabled\n", "account", "disable", "apps/ci")
 		expectStatus(http.StatusUnauthorized, bearer)
-		run("account", "create", "apps/ci", "--replace", "--role", "inventory-read,viewer").Expect(t, exit.OK, "apps/ci was merged with its previous settings\n", "the built-in role viewer")
+		run("account", "update", "apps/ci", "--role", "inventory-read,viewer").Expect(t, exit.OK, "apps/ci was updated\n", "the built-in role viewer")
 		expectStatus(http.StatusUnauthorized, bearer) // it is still disabled
 		if o := run("account", "show", "apps/ci", "-o", "json"); !strings.Contains(o.Stdout, `"description": "builds the inventory"`) || !strings.Contains(o.Stdout, `"updated_by": {`) {
 			t.Errorf("it lost its description, or who disabled it: %+v", o)

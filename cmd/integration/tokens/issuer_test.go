@@ -50,7 +50,7 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		fails(create, "already exists; change it with")
 		fails("trust create apps/deploy/all --issuer github --claim sub=repo:acme*", "would admit strangers")
 		done("trust create apps/deploy/tags --issuer github --claim repository=acme/shop --claim event_name=push --claim ref=refs/tags/*", "apps/deploy/tags was created\n", "match [repository_id] too")
-		done("trust create apps/deploy/main --replace --role deploy --single-use", "apps/deploy/main was merged with its previous settings\n", "does not have the role deploy")
+		done("trust update apps/deploy/main --role deploy --single-use", "apps/deploy/main was updated\n", "does not have the role deploy")
 
 		const trusts = "" +
 			"TRUST             ISSUER  ROLES        LAST USED  CLAIMS\n" +
@@ -66,7 +66,7 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		fails("issuer refresh own", "signed by an unknown authority")
 		shows("issuer show own", "keys         missing\n", "--ca-file")
 		admin.Exits(exit.Failed, "status", "issuer own has no usable keys")
-		admin.Must("issuer", "create", "own", "--replace", "--ca-file", ca)
+		admin.Must("issuer", "update", "own", "--ca-file", ca)
 		done("issuer refresh own", "own was refreshed\n", "")
 		shows("issuer list", "pasted  2", "fresh   0")
 

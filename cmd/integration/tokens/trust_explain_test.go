@@ -49,7 +49,7 @@ func TestAnAdministratorFindsOutWhyAJobCannotLogIn(t *testing.T) {
 			`  FAILED  ref: expected "refs/heads/main", but the JWT has "refs/heads/dev"`, "  ok      repository_id = 42\n")
 		explains(job.With("aud", "https://github.com/acme"), exit.Failed, "Issuer ci: the JWT's claim [aud] is [https://github.com/acme]")
 		issuer = testissuer.Offline("https://ci.example", "ES384") // the platform has a new key
-		explains(job, exit.Failed, "jeton issuer create ci --replace --jwks-file")
+		explains(job, exit.Failed, "jeton issuer update ci --jwks-file")
 		admin.Jeton("trust", "explain", issuer.Sign(job)).Expect(t, exit.Usage, "", "give the JWT in --jwt-file")
 	})
 }

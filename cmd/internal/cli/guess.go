@@ -143,6 +143,9 @@ func flagAdvice(cmd *cobra.Command, unknown string) string {
 	if advice := insteadOf[cmd.Name()+" "+unknown]; advice != "" {
 		return "; " + advice
 	}
+	if cmd.Name()+" "+unknown == "create --replace" && below(cmd.Parent(), func(name string) bool { return name == "update" }) != nil {
+		return "; to change a record, use '" + cmd.Parent().CommandPath() + " update', and to create or replace it, use 'jeton apply'"
+	}
 	word, names := strings.TrimLeft(unknown, "-"), flagNames(cmd.Flags())
 	if args := strings.Fields(cmd.Use)[1:]; len(word) > 3 && len(args) > 0 && strings.Contains(args[0], strings.ToUpper(word)) {
 		return "; give " + strings.ToUpper(word) + " as an argument, without a flag"

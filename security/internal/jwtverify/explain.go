@@ -50,7 +50,7 @@ func Explain(state *fsm.State, signed *workload.Signed, issuers []ParsedIssuer, 
 func adviceOnKeys(issuer ParsedIssuer) string {
 	switch {
 	case issuer.Pasted:
-		return "; its keys are pasted, so if it has rotated them, run `jeton issuer create " + issuer.Name + " --replace --jwks-file FILE`"
+		return "; its keys are pasted, so if it has rotated them, run `jeton issuer update " + issuer.Name + " --jwks-file FILE`"
 	case issuer.FetchError != "":
 		return "; its keys cannot be fetched, and `jeton issuer show " + issuer.Name + "` says why"
 	}

@@ -45,6 +45,8 @@ The privilege manage_security changes accounts, tokens, services, users and role
 	if verb == record.Update {
 		cmd.Short, cmd.Long = "Change a role", `Change a role. The command changes only the settings whose flags you give.
 --application, --manage and --may-grant each replace their whole list. --file replaces the whole role.`
+	} else {
+		cmd.Flags().BoolVar(&w.Replace, "replace", false, "if it exists already, replace the whole role")
 	}
 	cmd.Flags().StringArrayVar(&applications, "application", nil, "grant `APPLICATION:PRIVILEGE` on all resources; separate several privileges by commas, and repeat it for several applications")
 	cmd.Flags().StringSliceVar(&delegation.Names, "manage", nil, "`pattern` of the service accounts that holders of the role manage; may be repeated")
@@ -52,7 +54,7 @@ The privilege manage_security changes accounts, tokens, services, users and role
 	cmd.Flags().StringVarP(&file, "file", "f", "", "`file` with the role as the API takes and 'jeton role show' prints it, - for stdin")
 	verb.Replaces(cmd, "the whole list", "application", "manage", "may-grant")
 	verb.Replaces(cmd, "the whole role", "file")
-	w.Register(cmd, "if it exists already, replace the whole role")
+	w.Register(cmd)
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if file != "" && len(applications) > 0 {
 			return cli.UsageErrorf("give --application or --file, not both")

@@ -25,7 +25,7 @@ program. It has roles, and proves who it is with its tokens:
 
     jeton account create apps/ci --role inventory-read
     jeton token create apps/ci/build --expires 90d`,
-		g.asking(accountWriteCommand(g, Create)),
+		accountWriteCommand(g, Create),
 		accountListCommand(g),
 		accountShowCommand(g),
 		g.asking(accountWriteCommand(g, Update)),

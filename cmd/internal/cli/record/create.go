@@ -22,7 +22,7 @@ type creation struct {
 
 	withoutFlag string // the key of a field that other commands set
 	// complete may add to the fields of the flags, before the command has a client.
-	complete func(given resource.Body, replace bool) error
+	complete func(given resource.Body) error
 	// before may change the current settings before the flags do. They are empty for a new record.
 	before func(ctx context.Context, c *cli.Client, name string, current resource.Body) error
 	// rehearse reports whether the change needs confirmChange. current is empty for a new record.
@@ -31,13 +31,14 @@ type creation struct {
 	after func(ctx context.Context, c *cli.Client, name string, given, stored resource.Body)
 }
 
-// write returns the command create or update, with a flag for each field. In a record that exists, it changes
-// only the fields whose flags are given.
+// write returns the command create or update, with a flag for each field. update changes only the fields whose flags
+// are given.
 func (g *group) write(verb Verb, special creation) *cobra.Command {
 	w := &Writing{Verb: verb, yes: &g.yes}
 	var flags fieldFlags
 	var given resource.Body
-	cmd := g.changing(string(verb), "Create "+g.kind.WithArticle(), func(ctx context.Context, c *cli.Client, name string) (string, error) {
+	var cmd *cobra.Command
+	cmd = g.changing(string(verb), "Create "+g.kind.WithArticle(), func(ctx context.Context, c *cli.Client, name string) (string, error) {
 		var resolved, stored resource.Body
 		result, err := g.put(ctx, c, clientKind(g.kind), name, w, func(current jetonclient.Fields) (_ json.Marshaler, err error) {
 			stored = resource.Body{}
@@ -51,7 +52,11 @@ func (g *group) write(verb Verb, special creation) *cobra.Command {
 				return nil, err
 			}
 			settings := changed(g.kind, stored, resolved)
-			if err := w.ConfirmDrops(g.p, listsOf(g.kind, resource.Body(current), stored), listsOf(g.kind, stored, stored)); err != nil {
+			conditions, kept := g.kind.KeepConditions(resource.Body(current), stored)
+			if conditions != nil && !g.yes {
+				g.p.Notef("note: to keep every condition, %s", g.howToKeep(c, cmd, name, kept))
+			}
+			if err := w.ConfirmDrops(g.p, listsOf(g.kind, resource.Body(current), kept), listsOf(g.kind, kept, kept), conditions...); err != nil {
 				return nil, err
 			}
 			if special.rehearse != nil && special.rehearse(resource.Body(current), given) {
@@ -62,7 +67,7 @@ func (g *group) write(verb Verb, special creation) *cobra.Command {
 		if g.kind.Parent == resource.Accounts {
 			err = cli.MissingOr(ctx, err, c.Account, g.kind.Owner(g.kind.Split(name)))
 		}
-		if w.MayChange() {
+		if verb == Update {
 			err = g.gone(ctx, c, name, err)
 		}
 		if err == nil && special.after != nil {
@@ -83,12 +88,12 @@ func (g *group) write(verb Verb, special creation) *cobra.Command {
 		cmd.Short = "Change " + g.kind.WithArticle()
 		cmd.Long = strings.TrimSpace(cmd.Short + ". The command changes only the settings whose flags you give.\n" + special.updateHelp)
 	}
-	w.Register(cmd, "if it exists already, change it as 'jeton "+g.kind.Command()+" update' does")
+	w.Register(cmd)
 	return preceded(cmd, func() (err error) {
 		if given, err = flags.read(g.p); err == nil && special.complete != nil {
-			err = special.complete(given, w.MayChange())
+			err = special.complete(given)
 		}
-		if err != nil || w.MayChange() {
+		if err != nil || verb == Update {
 			return err
 		}
 		return checkRequired(g.kind, given)

@@ -3,14 +3,17 @@ package record
 import (
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/resource"
 	"jeton/internal/rolemapping"
+	"jeton/internal/text/shell"
 )
 
 // Lists has the values of a record's lists, by the names that a warning gives those lists.
@@ -25,17 +28,17 @@ func (v Verb) Replaces(cmd *cobra.Command, what string, flags ...string) {
 	}
 }
 
-// ConfirmDrops warns about the values that an update drops, and then asks a terminal. With create --replace,
-// the user has already asked for a replacement.
-func (w *Writing) ConfirmDrops(p *cli.Program, before, after Lists) error {
+// ConfirmDrops warns about the values and conditions that an update drops, and then asks a terminal. A script needs
+// --yes only to drop a condition. With create --replace, the user has already asked for a replacement.
+func (w *Writing) ConfirmDrops(p *cli.Program, before, after Lists, conditions ...string) error {
 	var drops []string
+	if conditions != nil {
+		drops = []string{resource.DescribeDropped(conditions)}
+	}
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		kept := func(value string) bool { return slices.Contains(after[name], value) }
-		field, _, _ := strings.Cut(name, ".")
 		switch dropped := strings.Join(slices.DeleteFunc(slices.Clone(before[name]), kept), ", "); {
 		case dropped == "":
-		case after[name] == nil && (field == "allow" || field == "claims" || field == "rules"):
-			drops = append(drops, "the whole condition "+name+" ("+dropped+"), which can widen access")
 		case kept("*"):
 			drops = append(drops, dropped+" from "+name+", which now has *")
 		default:
@@ -45,7 +48,58 @@ func (w *Writing) ConfirmDrops(p *cli.Program, before, after Lists) error {
 	if drops == nil || w.Verb != Update {
 		return nil
 	}
-	return p.ConfirmLoss("this update drops "+strings.Join(drops, ", and "), "to keep a value, give it again beside the new ones", *w.yes)
+	loss := "this update drops " + strings.Join(drops, ", and ")
+	if conditions != nil && !*w.yes {
+		return p.ConfirmMistake(loss, "keep the conditions as shown above", false)
+	}
+	return p.ConfirmLoss(loss, "to keep a value, give it again beside the new ones", *w.yes)
+}
+
+// howToKeep returns the user's command with the conditions of kept. The flags that have conditions are written again
+// from kept, and the other flags are repeated.
+func (g *group) howToKeep(c *cli.Client, cmd *cobra.Command, name string, kept resource.Body) string {
+	var input string
+	flags := map[string][]string{}
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if list, isList := f.Value.(pflag.SliceValue); isList {
+			flags[f.Name] = list.GetSlice()
+		} else if f.Changed && f.Name != "node-url" { // Command adds the connection flags
+			flags[f.Name] = []string{f.Value.String()}
+		}
+	})
+	switch g.kind {
+	case resource.Trusts:
+		flags["claim"] = claimsFlag(resource.Value[map[string]string](kept, "claims")).list()
+	case resource.RoleMappings:
+		a, simple := rolemapping.AudienceOf(kept["rules"])
+		if flags["rules-file"] = nil; !simple {
+			a, flags["rules-file"] = rolemapping.Audience{}, []string{"-"}
+			input = "printf %s " + shell.Quote(resource.Readable(kept["rules"], "")) + " | "
+		}
+		flags["group"], flags["username"], flags["claim"] = a.Groups, a.Usernames, a.Claims
+	case resource.Services:
+		allow, _ := resource.Lookup(g.kind.Fields, "allow")
+		rules, parsed := resource.Value[map[string]resource.Body](kept, "allow"), rulesFlag{}
+		flags["rule"] = nil
+		for _, rule := range slices.Sorted(maps.Keys(cmd.Flag("rule").Value.(rulesFlag))) {
+			text := allow.Describe(rule, rules[rule])
+			if parsed.Set(text) != nil || !reflect.DeepEqual(parsed[rule], rules[rule]) {
+				return "use 'jeton export' and 'jeton apply', because --rule takes no value with a space or a comma"
+			}
+			flags["rule"] = append(flags["rule"], text)
+		}
+	}
+	var words []string
+	for _, flag := range slices.Sorted(maps.Keys(flags)) {
+		separator := " "
+		if cmd.Flag(flag).NoOptDefVal != "" {
+			separator = "="
+		}
+		for _, value := range flags[flag] {
+			words = append(words, "--"+flag+separator+shell.Quote(value))
+		}
+	}
+	return "run: " + input + c.Command(cmd.CommandPath(), strings.Join(words, " "), name)
 }
 
 // listsOf returns the lists in a record's settings. It leaves out the rules that the updated settings lack,
@@ -62,14 +116,7 @@ func listsOf(kind *resource.Kind, settings, updated resource.Body) Lists {
 					lists.add(f.Key+"."+name+"."+key, values)
 				}
 			}
-		case kind == resource.RoleMappings && f.Key == "rules":
-			_, wasSimple := rolemapping.AudienceOf(settings[f.Key])
-			if _, isSimple := rolemapping.AudienceOf(updated[f.Key]); isSimple && !wasSimple { // "a and b" may become "a or b"
-				lists[f.Key] = []string{resource.Readable(settings[f.Key], "")}
-			} else {
-				lists.add(f.Key, settings[f.Key])
-			}
-		case isList(f):
+		case isList(f), kind == resource.RoleMappings && f.Key == "rules":
 			lists.add(f.Key, settings[f.Key])
 		}
 	}

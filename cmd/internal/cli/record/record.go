@@ -109,7 +109,7 @@ func (g *group) changing(verb, short string, run func(ctx context.Context, c *cl
 		if err != nil {
 			return err
 		}
-		return PrintResult(g.p, output, name, result)
+		return g.p.Changed(output, name, result)
 	})
 	output = cli.OutputFlag(cmd.Flags())
 	return cmd

@@ -43,7 +43,7 @@ A person needs one of the groups or one of the names, and every claim. In a valu
 any text, and /.../ is a regular expression. A nested claim begins with a dot, as in
 --claim .realm_access.roles=admin. Anything else, such as an exception, needs --rules-file.`,
 		updateHelp: "--group, --username and --claim together replace all of its rules. --role replaces all of its roles.",
-		complete:   func(given resource.Body, replace bool) error { return addRules(who, given, replace) },
+		complete:   func(given resource.Body) error { return addRules(who, given, verb) },
 		after: func(ctx context.Context, c *cli.Client, _ string, given, _ resource.Body) {
 			g.p.WarnMissingRoles(ctx, c, resource.Value[[]string](given, "roles"))
 			for _, name := range who.Usernames {
@@ -64,7 +64,7 @@ any text, and /.../ is a regular expression. A nested claim begins with a dot, a
 }
 
 // addRules adds the rules that the flags describe to the given fields.
-func addRules(a rolemapping.Audience, given resource.Body, replace bool) error {
+func addRules(a rolemapping.Audience, given resource.Body, verb Verb) error {
 	if slices.Contains(slices.Concat(a.Groups, a.Usernames), "") {
 		return cli.UsageErrorf("--group and --username need a value")
 	}
@@ -75,7 +75,7 @@ func addRules(a rolemapping.Audience, given resource.Body, replace bool) error {
 	if rules != nil {
 		given["rules"] = rules
 	}
-	if !replace && (given["rules"] == nil || given["roles"] == nil) {
+	if verb == Create && (given["rules"] == nil || given["roles"] == nil) {
 		return cli.UsageErrorf("a role mapping needs --role, and one of --group, --username, --claim and --rules-file")
 	}
 	return nil

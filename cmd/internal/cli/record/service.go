@@ -100,10 +100,7 @@ To change only when a rule expires, use 'jeton service extend'.
 			return changeRules(current, added, removed)
 		},
 		rehearse: func(_, _ resource.Body) bool { return true },
-		after: func(_ context.Context, _ *cli.Client, _ string, given, stored resource.Body) {
-			if verb == Create {
-				warnKeptAccess(g.p, added, given, stored)
-			}
+		after: func(_ context.Context, _ *cli.Client, _ string, _, _ resource.Body) {
 			added.noteBothNeeded(g.p)
 			added.noteExpiries(g.p)
 		},
@@ -112,7 +109,9 @@ To change only when a rule expires, use 'jeton service extend'.
 	g.flags.RegisterNodeURL(cmd.Flags())
 	cmd.Flags().BoolVar(&observe, "observe", false, "short for --mode observe; the service is then not protected")
 	cmd.Flags().Var(added, "rule", "add a rule, or replace the rule with the same name; the keys are accounts, roles, people, methods, paths and expires; repeat it for each rule")
-	cmd.Flags().StringArrayVar(&removed, "remove-rule", nil, "remove the rule with this `name`; repeat it for each rule")
+	if verb == Update {
+		cmd.Flags().StringArrayVar(&removed, "remove-rule", nil, "remove the rule with this `name`; repeat it for each rule")
+	}
 	cmd.MarkFlagsMutuallyExclusive("observe", "mode")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

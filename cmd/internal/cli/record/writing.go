@@ -23,19 +23,17 @@ const (
 // Writing is what one such command may do.
 type Writing struct {
 	Verb    Verb
-	Replace bool  // of create: it may change what exists
+	Replace bool  // the --replace of user create and role create
 	yes     *bool // the value of update's --yes
 }
 
-// Register gives create the flag --replace, and update the flag --yes. It makes update refuse a command line
-// that changes nothing.
-func (w *Writing) Register(cmd *cobra.Command, replaceUsage string) {
+// Register gives update the flag --yes, and makes it refuse a command line that changes nothing.
+func (w *Writing) Register(cmd *cobra.Command) {
 	if w.Verb == Create {
-		cmd.Flags().BoolVar(&w.Replace, "replace", false, replaceUsage)
 		return
 	}
 	w.yes = cmp.Or(w.yes, new(bool))
-	cmd.Flags().BoolVarP(w.yes, "yes", "y", false, "do not ask before dropping values from a list")
+	cmd.Flags().BoolVarP(w.yes, "yes", "y", false, "do not ask before dropping values or conditions")
 	cmd.Args = cobra.MatchAll(cmd.Args, func(cmd *cobra.Command, _ []string) error {
 		given := false
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
@@ -47,9 +45,6 @@ func (w *Writing) Register(cmd *cobra.Command, replaceUsage string) {
 		return nil
 	})
 }
-
-// MayChange reports whether the command may change what exists.
-func (w *Writing) MayChange() bool { return w.Replace || w.Verb == Update }
 
 // Expected returns the result that the command should have, from the error of looking for what it writes. The API
 // would create or replace it without asking.
