@@ -128,9 +128,15 @@ func (r Rule) check(name string) (faults []string) {
 
 var notInRuleName = regexp.MustCompile(`[^\w-]`)
 
+// DenialName matches the names of rules that seem to refuse their callers.
+var DenialName = regexp.MustCompile(`^(?i:deny|denied|forbid|forbidden|disallow|reject|except|exclude)($|[A-Z_-])`)
+
 // NewRuleName returns a name for an account's rule that is not taken, such as shop-web.
 func NewRuleName[R any](account string, taken map[string]R) string {
 	base := fmt.Sprintf("%.200s", strings.TrimLeft(notInRuleName.ReplaceAllString(account, "-"), "_")) // leaves room for a number
+	if DenialName.MatchString(base) {
+		base = "allow-" + base
+	}
 	for name, n := base, 2; ; name, n = base+"-"+strconv.Itoa(n), n+1 {
 		if _, exists := taken[name]; !exists {
 			return name
