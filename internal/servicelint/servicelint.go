@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -83,7 +82,7 @@ func MisleadingRules(s service.Service) (mistakes []string) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
 		r := s.Allow[name]
-		if denial.MatchString(name) {
+		if service.DenialName.MatchString(name) {
 			for _, caller := range slices.Concat(r.Accounts, r.Roles, r.People) {
 				mistakes = append(mistakes, "the rule "+shown(name)+" admits "+shown(caller)+", whatever its name says: "+spelling.NoNegations+", under a different name")
 			}
@@ -104,8 +103,6 @@ func adviseOnPeople(value string) string {
 	}
 	return spelling.Role(value)
 }
-
-var denial = regexp.MustCompile(`^(?i:deny|denied|forbid|forbidden|disallow|reject|except|exclude)($|[A-Z_-])`)
 
 // foreign returns a warning for each value that has the syntax of another product.
 func foreign(where string, values []string, advise func(string) string) (warnings []string) {
