@@ -9,54 +9,28 @@ import (
 	"strings"
 	"time"
 
+	"jeton/internal/finding"
 	"jeton/security/service"
 )
 
-// refusedAccount sums the calls of an account that no rule admits. Its Methods and Paths cover them all,
-// and are nil if one of them is not known.
-type refusedAccount struct {
-	Account         string
-	Methods, Paths  []string
-	Count, LastSeen int64
-}
-
-// refusedAccounts returns at most a page of accounts, the busiest of them first, and whether there are more.
-func refusedAccounts(policy *service.Policy, calls iter.Seq[service.Calls]) (accounts []refusedAccount, more bool) {
-	for c := range calls {
-		if !policy.LacksRuleFor(c) {
-			continue
-		}
-		i := slices.IndexFunc(accounts, func(a refusedAccount) bool { return a.Account == c.Account })
-		if i < 0 && len(accounts) == pageSize {
-			more = true
-			continue
-		} else if i < 0 {
-			i, accounts = len(accounts), append(accounts, refusedAccount{Account: c.Account, Methods: []string{}, Paths: []string{}})
-		}
-		a := &accounts[i]
-		a.Methods, a.Paths = widened(a.Methods, c.Method), widened(a.Paths, c.Path)
-		a.Count, a.LastSeen = a.Count+c.Count, max(a.LastSeen, c.LastSeen)
-	}
-	slices.SortStableFunc(accounts, func(a, b refusedAccount) int { return cmp.Compare(b.Count, a.Count) })
-	return accounts, more
-}
-
-// widened returns a list of a rule that also covers the value. nil covers everything.
-func widened(list []string, value string) []string {
-	if list == nil || value == "" {
-		return nil
-	}
-	return sorted(append(list, value))
+// suggestRules adds at most a page of rules for the calls that lack one, the busiest first.
+func (p *servicePage) suggestRules(calls iter.Seq[service.Calls]) {
+	policy := service.Compile(*p.Settings)
+	rules, unknown := policy.Suggest(func(yield func(service.Calls) bool) {
+		calls(func(c service.Calls) bool { return !policy.LacksRuleFor(c) || yield(c) })
+	})
+	slices.SortStableFunc(rules, func(a, b service.Suggestion) int { return cmp.Compare(b.Count, a.Count) })
+	p.Refused, p.MoreRefused, p.WithoutRule = rules[:min(len(rules), pageSize)], len(rules) > pageSize, finding.SomeOf(unknown)
 }
 
 // changeRules edits a service's rules, if the service is as its page has shown it. edit returns the notice.
-func (c *console) changeRules(r *request, edit func(rules map[string]service.Rule) (string, error)) (done, error) {
+func (c *console) changeRules(r *request, edit func(*service.Service) (string, error)) (done, error) {
 	rec, err := serviceEditor.stored(c, r)
 	if err = cmp.Or(err, r.checkShown("the service", rec.ETag)); err != nil {
 		return done{}, err
 	}
 	settings := cloneRules(rec)
-	notice, err := edit(settings.Allow)
+	notice, err := edit(settings)
 	if err != nil {
 		return done{}, err
 	}
@@ -70,9 +44,9 @@ func cloneRules(rec record) *service.Service {
 	return &settings
 }
 
-// AdmitForm returns the form in an account's row.
-func (l layout) AdmitForm(principal string) form {
-	if f := l.Form("admit-to-service"); f.Has("account", principal) {
+// AdmitForm returns the form in a suggestion's row.
+func (l layout) AdmitForm(s service.Suggestion) form {
+	if f := l.Form("admit-to-service"); f.Has("account", s.Account) && f.Has("paths", s.Paths[0]) {
 		return f
 	}
 	return form{}
@@ -80,17 +54,18 @@ func (l layout) AdmitForm(principal string) form {
 
 // admit adds a rule for one account, and names it after the account.
 func (c *console) admit(r *request) (done, error) {
-	return c.changeRules(r, func(rules map[string]service.Rule) (string, error) {
-		principal := r.text("account")
-		if strings.Contains(principal, "*") {
-			return "", invalid("only a single account can be admitted here. Nothing was changed. For a pattern, add a rule")
+	return c.changeRules(r, func(s *service.Service) (string, error) {
+		principal, methods, paths := r.text("account"), r.PostForm["methods"], r.PostForm["paths"]
+		tooWide := func(path string) bool { return !s.IsPart(path) }
+		if strings.Contains(principal, "*") || methods == nil || paths == nil || slices.ContainsFunc(paths, tooWide) {
+			return "", invalid("only a single account can be admitted here, with the methods and paths that it called. Nothing was changed. For wider access, add a rule")
 		}
 		expires, err := time.Time{}, r.refuseTokens("account", "methods", "paths")
 		if err == nil && r.PostForm.Has("expires") {
 			expires, err = r.chosenExpiry(service.Rule{})
 		}
-		name := service.NewRuleName(principal, rules)
-		rules[name] = service.Rule{Accounts: []string{principal}, Methods: r.PostForm["methods"], Paths: r.PostForm["paths"], Expires: expires}
+		name := service.NewRuleName(principal, s.Allow)
+		s.Allow[name] = service.Rule{Accounts: []string{principal}, Methods: methods, Paths: paths, Expires: expires}
 		return "The new rule " + name + " admits " + principal + "." + expiryNotice(name, time.Time{}, expires, r.now), err
 	})
 }
@@ -112,8 +87,8 @@ func (c *console) askDeleteRule(r *request) (question, error) {
 }
 
 func (c *console) deleteRule(r *request) (done, error) {
-	return c.changeRules(r, func(rules map[string]service.Rule) (string, error) {
-		return "Rule " + r.text("rule") + " was deleted.", removeRule(rules, r.text("rule"))
+	return c.changeRules(r, func(s *service.Service) (string, error) {
+		return "Rule " + r.text("rule") + " was deleted.", removeRule(s.Allow, r.text("rule"))
 	})
 }
 

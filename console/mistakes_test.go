@@ -115,7 +115,7 @@ var mistakes = map[string][]string{
 	"create-service":      {"service=shop/orders", "service=shop/a b", "service=shop/new&url=https://orders.example"},
 	"change-service":      {"service=shop/orders&outage=2d", "service=shop/orders&outage=6M", "service=shop/orders&public=/healthz&public=healthz", "service=shop/orders&url=&tls=auto"},
 	"explain-service":     {"service=shop/orders&account=web", "service=shop/orders&account=shop/web&people=staff"},
-	"admit-to-service":    {"service=shop/orders&account=billing/report&expires=soon"},
+	"admit-to-service":    {"service=shop/orders&account=billing/report&methods=GET&paths=/orders&expires=soon"},
 	changeRule: { // a rule that is named like a field must not draw the mistake to that field
 		"service=shop/orders&expires=never&accounts=a/b&name=a b", "service=shop/orders&name=n&accounts=a/b&until=2027-13-01",
 		"service=shop/orders&expires=never&name=name&accounts=", "service=shop/orders&expires=never&name=name&accounts=web",

@@ -102,8 +102,9 @@ type servicePage struct {
 	Called      bool // in the time of Coverage
 	Charts      []chart
 	Callers     callerTable
-	Refused     []refusedAccount
+	Refused     []service.Suggestion
 	MoreRefused bool
+	WithoutRule string // the accounts with refused calls for which no rule can be suggested
 
 	Explanation *service.Explanation
 
@@ -158,7 +159,7 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 	}
 	data.Charts, data.Called = chartsOf(calls, c.Now())
 	data.markGaps(calls)
-	data.Refused, data.MoreRefused = refusedAccounts(service.Compile(*data.Settings), calls)
+	data.suggestRules(calls)
 	return data, nil
 }
 

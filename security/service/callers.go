@@ -44,8 +44,8 @@ type Calls struct {
 	Address string `json:"address,omitempty"`
 	Rule    string `json:"rule,omitempty"`
 	Outcome string `json:"outcome"` // Allowed or Refused
-	// Method and Path describe refused calls. Path is only the first segment, such as /orders. Either is
-	// empty if the gateway did not state it, if it could hold a secret, or if the list is full.
+	// Method and Path describe refused calls. Path ends with the first segment below the BasePath, such as /orders. Either is
+	// empty if the gateway did not state it, if the request overrides it, if it could hold a secret, or if the list is full.
 	Method string `json:"method,omitempty"`
 	Path   string `json:"path,omitempty"`
 	Token  string `json:"token,omitempty"` // of refused calls: NarrowToken, BoundToken or empty

@@ -98,7 +98,7 @@ func TestFourTeamsObserveAndThenProtectFortyLiveServices(t *testing.T) {
 	}
 
 	// The shop takes billing's rule out of its file. The plan says whom that would cut off.
-	const rule = "      billing-pods:\n        accounts: [billing/pods]\n"
+	const rule = "      billing-pods:\n        accounts: [billing/pods]\n        methods: [GET]\n        paths: [/items]\n"
 	contains(t, orders.rules, rule)
 	without := strings.Replace(orders.rules, rule, "", 1)
 	contains(t, shop.apply(t, without, "--dry-run"), "billing/pods called this ", " this week, and would be refused")

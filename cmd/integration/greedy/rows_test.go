@@ -163,7 +163,7 @@ var rows = map[string]row{
 	"POST /_console/create-service": fills(func(p *player) request { return request{form: serviceForm(p.named(unique()))} }),
 	"POST /_console/change-service": fills(func(p *player) request { return request{form: serviceForm(p.named(p.given(servicePath, `{}`)))} }),
 	"POST /_console/admit-to-service": fills(func(p *player) request {
-		return request{form: url.Values{"service": {p.named(p.given(servicePath, `{}`))}, "account": {openService}, "paths": longPaths(1000)}}
+		return request{form: url.Values{"service": {p.named(p.given(servicePath, `{}`))}, "account": {openService}, "methods": {"GET"}, "paths": longPaths(1000)}}
 	}),
 	"POST /_console/change-rule-of-service": fills(func(p *player) request {
 		name, paths := p.named(p.given(servicePath, `{}`)), strings.Join(longPaths(900), ",")

@@ -26,7 +26,7 @@ func TestALiveServiceIsObservedAndThenProtected(t *testing.T) {
 		w.Prints(w.Do("service show shop/orders"), exit.OK, "observe: not protected", "public /healthz", "reports billing/* (any) GET /invoices")
 		w.Prints(w.Do("service suggest shop/orders"), exit.OK, "allow: {}", "refuse every request")
 
-		traffic := [][2]string{{"shop/web", "POST /orders"}, {"shop/web", "POST /orders/1"}, {"shop/web", "GET /a//b"}, {"billing/report", "GET /invoices/7"}}
+		traffic := [][2]string{{"shop/web", "POST /orders"}, {"shop/web", "POST /orders/1"}, {"billing/report", "GET /invoices/7"}}
 		for _, call := range append(traffic, [2]string{"stranger", "GET /metrics"}) {
 			w.Calls(call[0], call[1], http.StatusOK)
 		}
@@ -57,6 +57,8 @@ func TestALiveServiceIsObservedAndThenProtected(t *testing.T) {
         paths: [/invoices]
       shop-web:
         accounts: [shop/web]
+        methods: [POST]
+        paths: [/orders]
 `
 		if !strings.HasSuffix(suggested.Stdout, want) || !strings.Contains(suggested.Stdout, "# NOT ADMITTED: callers without") || !strings.Contains(suggested.Stderr, "NOT ADMITTED") {
 			t.Errorf("%+v", suggested)
@@ -217,7 +219,7 @@ func TestATeamAppliesItsSuggestion(t *testing.T) {
 		w.Must("user", "create", "ann", "--role", "shop-admin")
 		w.Terminal = w.As("ann", "a-new-password")
 		for account := range w.Tokens {
-			w.Calls(account, "GET /", http.StatusOK)
+			w.Calls(account, "GET /orders", http.StatusOK)
 		}
 		w.Prints(w.Apply(w.Must("service", "suggest", "shop/orders")), exit.OK, "Applied.")
 		w.Prints(w.Do("service show shop/orders"), exit.OK, "mode enforce", "a-b-c a-b/c ", "a-b-c-2 a/b-c ")

@@ -123,7 +123,7 @@ func TestOnlyHarmlessPartsOfARequestAreKept(t *testing.T) {
 		"": "", "orders": "", "/orders/../admin": "", "/orders/a%2Fb": "", "//orders": "", "/..": "", "/orders;key=1": "",
 		"/a-long-imported-word": "", "/bot123456:ABC": "", "/9f1c77ab": "", "/xKqPzRtW": "", "/ann@example.org": "", "/a\x00": "",
 	} {
-		if got := FirstSegment(target); got != want {
+		if got := FirstSegment("", target); got != want {
 			t.Errorf("%q: %q, want %q", target, got, want)
 		}
 	}
