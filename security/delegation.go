@@ -165,19 +165,19 @@ func (d *directory) outside(state *fsm.State, delegate *account.Delegate, princi
 		return "none of its delegations alone grants the roles [" + strings.Join(roles, ",") + "] to [" + principal + "]"
 	}
 	for _, name := range roles {
-		if d.exceeds(state, delegate, name) {
-			return "it may not grant the role [" + name + "], which manages more than is delegated to it"
+		if d.managesAccess(state, name) {
+			return "it may not grant the role [" + name + "], which has a delegation or administers security"
 		}
 	}
 	return ""
 }
 
-// exceeds reports whether the role leads out of the delegation. It judges the replicated role
+// managesAccess reports whether no team may grant the role. It judges the replicated role
 // even if this node's file hides it, because other nodes may not have that file.
-func (d *directory) exceeds(state *fsm.State, delegate *account.Delegate, name string) bool {
+func (d *directory) managesAccess(state *fsm.State, name string) bool {
 	here, isHere := d.roleNamed(state, name)
 	shared, isShared := d.replicatedRole(state, name)
-	return isHere && delegate.ExceededBy(here) || isShared && shared != here && delegate.ExceededBy(shared)
+	return (isHere && here.ManagesAccess()) || (isShared && shared != here && shared.ManagesAccess())
 }
 
 // guardOf returns the guard for claims that the state permits; nil if they give nothing. It

@@ -47,10 +47,12 @@ var gameRoles = []struct {
 	name, descriptor string
 	inside           bool
 }{
-	{"shop-admin", delegating(`"shop/*"`, `"shop-*"`), true},
 	{"shop-read", `{}`, true},
+	{"shop-write", `{}`, true},
+	{"shop-monitor", `{"cluster":["monitor"]}`, true},
 	{"shop-changing", `{}`, true},
-	{"shop-web-admin", delegating(`"shop/web*"`, `"shop-read","shop-w*"`), true},
+	{"shop-admin", delegating(`"shop/*"`, `"shop-*"`), false},
+	{"shop-web-admin", delegating(`"shop/web*"`, `"shop-read","shop-w*"`), false},
 	{"shop-wide", delegating(`"*"`, `"shop-*"`), false},
 	{"shop-with-all-roles", delegating(`"shop/*"`, `"*"`), false},
 	{"shop-security", `{"cluster":["manage_security"]}`, false},

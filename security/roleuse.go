@@ -83,7 +83,7 @@ func (s *Service) RoleNames(ctx context.Context, who Identity) ([]string, error)
 	if action != account.ActionGetRole {
 		delegate := who.reloadedIn(state).delegate(action)
 		names = slices.DeleteFunc(names, func(name string) bool {
-			return !delegate.NamesRole(name) || s.directory.exceeds(state, delegate, name)
+			return !delegate.NamesRole(name) || s.directory.managesAccess(state, name)
 		})
 	}
 	slices.Sort(names)

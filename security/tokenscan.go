@@ -4,8 +4,10 @@ import (
 	"context"
 	"crypto/sha256"
 	"iter"
+	"slices"
 
 	"jeton/fsm"
+	"jeton/security/account"
 )
 
 // TokenScan reads the index-backed tokens that a caller may see, in one pass.
@@ -15,6 +17,8 @@ type TokenScan struct {
 	Tokens iter.Seq[TokenInfo] // in the order of NAMESPACE/SERVICE/NAME
 	// Leftovers yields the deleted accounts that still have tokens, with the number of those tokens. It reads no token.
 	Leftovers iter.Seq2[string, int]
+	// KeptDelegations yields the accounts that have a delegation, and a token or trust for it from a non-administrator.
+	KeptDelegations iter.Seq[string]
 }
 
 // TokenScanKey is equal for two scans at a node only if they cover the same accounts, and nothing was revoked or
@@ -54,7 +58,41 @@ func (s *Service) ScanTokens(ctx context.Context, who Identity) (TokenScan, erro
 			}
 		}
 	}
+	scan.KeptDelegations = func(yield func(string) bool) {
+		for a := range state.ServiceAccounts() {
+			if visible.has(a.Name) && s.directory.keepsDelegation(state, a) && !yield(a.Name) {
+				return
+			}
+		}
+	}
 	return scan, nil
+}
+
+// keepsDelegation reports whether a token or trust of the account carries a delegation, although the user who issued
+// it is no administrator now. A team can have issued it before the role got its delegation, or under release 0.9.0.
+func (d *directory) keepsDelegation(state *fsm.State, a *fsm.ServiceAccount) bool {
+	delegating := slices.DeleteFunc(slices.Clone(a.Roles), func(name string) bool {
+		role, _ := d.roleNamed(state, name)
+		return account.Roles{role}.Delegate() == nil
+	})
+	if len(delegating) == 0 {
+		return false
+	}
+	keeps := func(issuer fsm.Creator, limit []string, action string) bool {
+		carries := limit == nil || slices.ContainsFunc(limit, func(name string) bool { return slices.Contains(delegating, name) })
+		return carries && issuer.Realm != realmReserved.Name && !d.creatorMay(state, issuer, "", func(who Identity) bool { return who.May(action) })
+	}
+	for t := range state.ServiceTokens(a.Name) {
+		if issuer, _ := t.Recipient(); keeps(issuer, t.Roles, account.TokenAction("", account.ActionRotateServiceToken)) {
+			return true
+		}
+	}
+	for t := range state.Trusts(a.Name) {
+		if keeps(t.Creator, t.Roles, account.ActionPutTrust) {
+			return true
+		}
+	}
+	return false
 }
 
 // countTokens returns the number of visible tokens, and TokenScanKey.accounts.

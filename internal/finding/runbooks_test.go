@@ -195,6 +195,7 @@ func recordTroubles(now time.Time) []Facts {
 		DisabledEarlier:  []string{"oidc:ann"},
 	}
 	facts.SharedNames.Add(SharedName{Account: "elastic/kibana", Name: "one"})
+	facts.Tokens.KeptDelegations = []string{"shop/ci"}
 	facts.Tokens.Leftovers.Add(Leftover{Account: "shop/old"})
 	for _, token := range []Token{{ExpiredInUse: true}, {PreviousInUse: true}, {SecondHolder: SecondHolder{At: 1}}, {Imported: true}, {Expires: now.Add(time.Hour).UnixMilli()}} {
 		token.Account, token.Name = "shop/web", "app"

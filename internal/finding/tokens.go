@@ -2,6 +2,7 @@ package finding
 
 import (
 	"fmt"
+	"net/url"
 	"slices"
 	"time"
 
@@ -33,6 +34,8 @@ type Tokens struct {
 	Expiring int `json:"expiring_within_30_days,omitempty"`
 	// Leftovers has the deleted accounts that still have tokens.
 	Leftovers Sample[Leftover] `json:"leftovers,omitzero"`
+	// KeptDelegations has the accounts through which a team may keep a delegation.
+	KeptDelegations []string `json:"kept_delegations,omitempty"`
 }
 
 // Add counts a token under each finding that applies to it.
@@ -128,6 +131,11 @@ func (t Token) lastTouched() time.Time {
 func (t Token) String() string { return t.Account + "/" + t.Name }
 
 func (a *assessment) checkTokens() {
+	if kept := a.Tokens.KeptDelegations; kept != nil {
+		a.add(Finding{Code: "delegation_kept", Severity: Warning, Title: "a team can outlast its delegation", Page: "account?account=" + url.QueryEscape(kept[0]),
+			Cause:  "accounts that have a delegation, and a token or trust that no current administrator issued: " + SomeOf(kept),
+			Remedy: "take that role away, or replace those tokens and trusts as an administrator; see", Command: a.Command("jeton account show", "", kept[0])})
+	}
 	for _, t := range a.Tokens.ExpiredInUse.First {
 		a.add(a.aboutExpired(t))
 	}

@@ -166,7 +166,7 @@ components:
         calls: {$ref: CallSummary}
         guards: {$ref: Guards}
         fleet: {$ref: Fleet}
-        tokens: {type: object, additionalProperties: true, description: "The number of tokens for each kind of finding, with the first ten tokens of the urgent kinds. `expiring_within_30_days` counts the tokens that `jeton status --all` lists. `leftovers` has the deleted accounts that still have tokens."}
+        tokens: {type: object, additionalProperties: true, description: "The number of tokens for each kind of finding, with the first ten tokens of the urgent kinds. `expiring_within_30_days` counts the tokens that `jeton status --all` lists. `leftovers` has the deleted accounts that still have tokens. `kept_delegations` has the accounts of the finding `delegation_kept`."}
         shared_token_names: {type: object, additionalProperties: true, description: "The number of file tokens that have the name of a replicated token, and the first ten with their nodes."}
         issuers: {type: array, items: {$ref: Issuer}}
         unused_trusts: {type: integer}

@@ -113,13 +113,9 @@ func TestARowThatOpensAKindToTeamsHasANamespace(t *testing.T) {
 func TestNoTeamMayGrantARoleThatPutsRecordsWhichGrantRoles(t *testing.T) {
 	granting := []resource.Field{{Key: "roles", Type: resource.Names, GrantsRoles: true}}
 	kinds := append(slices.Clip(resource.Kinds), &resource.Kind{Name: "pass", Fields: granting}, &resource.Kind{Name: "key", Teams: true, Fields: granting})
-	team, err := account.ParseDescriptor(nil, []byte(`{"global": {"service_account": {"manage": {"names": ["shop/*"], "roles": ["*"]}}}}`))
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, kind := range kinds {
 		role := &account.Descriptor{Cluster: []string{kind.Actions().Put}}
-		if kind.GrantsRoles() && !(account.Roles{&team}).Delegate().ExceededBy(role) {
+		if kind.GrantsRoles() && !role.ManagesAccess() {
 			t.Errorf("a team may grant a role that puts %s", kind.Nouns())
 		}
 		if delegable := account.EffectOf(kind.Actions().Put) != account.NotDelegable; delegable != kind.Teams {

@@ -165,27 +165,16 @@ func (d *Delegate) NamesRole(role string) bool {
 	return d != nil && slices.ContainsFunc(d.delegations, func(g Delegation) bool { return d.matches(g.Roles, role) })
 }
 
-// ExceededBy reports whether the holder of the role could reach an account or a role that the
-// delegate cannot: the role administers security, or has a delegation that is not certainly
-// part of one of the delegate's.
-func (d *Delegate) ExceededBy(role *Descriptor) bool {
-	if d == nil || role.administers() {
-		return true
-	}
-	inner, ok := role.Delegation()
-	return ok && !slices.ContainsFunc(d.delegations, func(outer Delegation) bool {
-		return d.covers(outer.Names, inner.Names) && d.covers(outer.Roles, inner.Roles)
-	})
+// ManagesAccess reports whether the role administers security or has a delegation. No team may grant such a
+// role, because the team would keep that right through an account after its own delegation has ended.
+func (d *Descriptor) ManagesAccess() bool {
+	_, delegates := d.Delegation()
+	return delegates || d.administers()
 }
 
 func (d *Delegate) matches(patterns []string, name string) bool {
 	d.work.renew()
 	return slices.ContainsFunc(patterns, func(p string) bool { return d.work.matches(p, name) })
-}
-
-func (d *Delegate) covers(wide, narrow []string) bool {
-	d.work.renew()
-	return d.work.containsAll(wide, narrow)
 }
 
 // renew gives the next comparison the whole limit, so that the end of a long list is

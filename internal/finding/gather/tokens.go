@@ -2,6 +2,7 @@ package gather
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -62,5 +63,6 @@ func summarize(ctx context.Context, scan security.TokenScan, now time.Time) (all
 	for account, tokens := range scan.Leftovers {
 		all.Leftovers.Add(finding.Leftover{Account: account, Tokens: tokens})
 	}
+	all.KeptDelegations = slices.Collect(scan.KeptDelegations)
 	return all
 }

@@ -15,7 +15,7 @@ func TestTabsShareOneWholeScanUntilItIsOld(t *testing.T) {
 	scan := security.TokenScan{Count: minSharedTokens, Tokens: func(yield func(security.TokenInfo) bool) {
 		passes.Add(1)
 		yield(security.TokenInfo{})
-	}, Leftovers: func(func(string, int) bool) {}}
+	}, Leftovers: func(func(string, int) bool) {}, KeptDelegations: func(func(string) bool) {}}
 	disconnected, cancel := context.WithCancel(t.Context())
 	cancel()
 	var shared SharedScans
