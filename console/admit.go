@@ -20,7 +20,13 @@ func (p *servicePage) suggestRules(calls iter.Seq[service.Calls]) {
 		calls(func(c service.Calls) bool { return !policy.LacksRuleFor(c) || yield(c) })
 	})
 	slices.SortStableFunc(rules, func(a, b service.Suggestion) int { return cmp.Compare(b.Count, a.Count) })
-	p.Refused, p.MoreRefused, p.WithoutRule = rules[:min(len(rules), pageSize)], len(rules) > pageSize, finding.SomeOf(unknown)
+	if p.Refused = rules[:min(len(rules), pageSize)]; len(rules) > pageSize {
+		p.RefusedGaps = append(p.RefusedGaps, "The list is incomplete: further calls have no rule. The list of callers includes them.")
+	}
+	if unknown != nil {
+		p.RefusedGaps = append(p.RefusedGaps, "Some calls of "+finding.SomeOf(unknown)+" cannot be admitted here: their method or path is unknown, "+
+			"or their path covers the whole service. If they should pass, add a rule.")
+	}
 }
 
 // changeRules edits a service's rules, if the service is as its page has shown it. edit returns the notice.

@@ -103,8 +103,7 @@ type servicePage struct {
 	Charts      []chart
 	Callers     callerTable
 	Refused     []service.Suggestion
-	MoreRefused bool
-	WithoutRule string // the accounts with refused calls for which no rule can be suggested
+	RefusedGaps []string // sentences about the calls that Refused lacks
 
 	Explanation *service.Explanation
 
