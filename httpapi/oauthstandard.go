@@ -33,7 +33,7 @@ type standardToken struct {
 	TokenType   string `json:"token_type"`
 	ExpiresIn   int64  `json:"expires_in"` // seconds
 	Scope       string `json:"scope,omitempty"`
-	// Audiences lets a client see that the token is bound, because its request may be ignored.
+	// Audiences lets a client see that the token is bound. The cluster's own name binds nothing.
 	Audiences []string `json:"aud,omitempty"`
 	// Service confirms that the token is confined.
 	Service     string `json:"service,omitempty"`

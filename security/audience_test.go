@@ -88,17 +88,12 @@ func TestAListedAudienceConfinesATokenAfterItsServiceAndEntryAreGone(t *testing.
 	n.expectAcceptedAt(issued, orders+"/mcp", "named")
 }
 
-// Release 0.7.0 stores the same record for a different spelling of an audience that is already listed.
-func TestListingAnAudienceConfinesItsExistingTokens(t *testing.T) {
+func TestEverySpellingOfAServicesURLConfinesAToken(t *testing.T) {
 	n := narrowNode(t)
 	worker := n.worker(nil)
 	n.putOrdersAt(orders)
 	for _, requested := range ordersSpellings {
-		n.propose(&fsm.PutSettings{Audiences: &[]string{billing}})
-		issued := n.limitedAccess(worker, AccessRequest{Audiences: []string{requested}})
-		n.expectAcceptedAt(issued, orders, "api console named service unnamed")
-		n.propose(&fsm.PutSettings{Audiences: &[]string{orders}})
-		n.expectAcceptedAt(issued, orders, "named service")
+		n.expectAcceptedAt(n.limitedAccess(worker, AccessRequest{Audiences: []string{requested}}), orders, "named service")
 	}
 }
 
@@ -126,10 +121,12 @@ func TestTheIssuerAsAnAudienceRestrictsOnlyIfItIsListed(t *testing.T) {
 	}
 }
 
-func TestAnotherSpellingOfTheIssuerIsBoundToTheServiceWithThatURL(t *testing.T) {
+func TestTheIssuerIsBoundToTheServiceWithThatURL(t *testing.T) {
 	n := narrowNode(t)
 	worker := n.worker(nil)
 	n.propose(&fsm.PutSettings{Issuer: new(orders)})
 	n.putOrdersAt(orders)
-	n.expectAcceptedAt(n.limitedAccess(worker, AccessRequest{Audiences: []string{orders + "/"}}), orders, "api console named service unnamed")
+	for _, requested := range ordersSpellings {
+		n.expectAcceptedAt(n.limitedAccess(worker, AccessRequest{Audiences: []string{requested}}), orders, "named service")
+	}
 }

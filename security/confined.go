@@ -22,16 +22,13 @@ func checkServiceName(name string) error {
 	return nil
 }
 
-// limitedBy returns the caller as bound and as confined as an access token's record. An audience that
-// oauth.audiences lists confines the token even if the record says otherwise: the entry may be newer than the
-// token, or a node of an earlier release may not have recognized its spelling.
-func (d *directory) limitedBy(state *fsm.State, who Identity, t *fsm.OAuthToken) Identity {
-	who = who.boundTo(t.Audiences)
-	who.Service = t.Service
-	if who.alsoUnnamed && slices.ContainsFunc(who.Audiences, func(audience string) bool { return d.listedAs(state, audience) != nil }) {
-		who.alsoUnnamed = false
+// limitedBy returns the caller as bound and as confined as an access token's record.
+func (id Identity) limitedBy(t *fsm.OAuthToken) Identity {
+	id.Audiences, id.Service = t.Audiences, t.Service
+	if len(id.Audiences) > 0 && id.Audiences[0] == "" { // earlier releases store this marker before a service's url
+		id.Audiences = id.Audiences[1:]
 	}
-	return who
+	return id
 }
 
 // validAt reports whether the caller's token is neither confined nor bound to a different service.
@@ -43,6 +40,20 @@ func (id Identity) validAt(p *policy) bool {
 // server might accept it without reading its limit.
 func (id Identity) mayIntrospect(owner Identity) bool {
 	return owner.Service == "" || id.ServiceAccount && id.Username == owner.Service || id.May(account.ActionPutServiceAccount)
+}
+
+// isForOtherServices reports whether the caller is a service, and the owner's token is bound only to the urls of
+// other services. The caller might accept that token without reading aud.
+func (d *directory) isForOtherServices(state *fsm.State, who, owner Identity) bool {
+	if len(owner.Audiences) == 0 || !who.ServiceAccount {
+		return false
+	}
+	// The comparison with the caller's own url spares most requests the search among all services.
+	p := d.policies.named(state, who.Username)
+	return p != nil && !resource.HasAudience(owner.Audiences, p.URL) && !slices.ContainsFunc(owner.Audiences, func(audience string) bool {
+		_, isURL := state.RecordWith(resource.Services.Name, resource.NormalAudience(audience))
+		return !isURL
+	})
 }
 
 // withDestination adds how to reach the service to which a token is confined, if the service admits the token's owner.

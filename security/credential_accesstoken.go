@@ -42,7 +42,7 @@ func (c *accessTokenCredential) identify(d *directory, state *fsm.State) (Identi
 		who.Expires = record.Expires
 	}
 	who.Issued = record.Created
-	return d.narrowed(state, d.limitedBy(state, who, record), record.Roles), nil
+	return d.narrowed(state, who.limitedBy(record), record.Roles), nil
 }
 
 // byAccessToken returns the identity for an access token that accepts returns true for.

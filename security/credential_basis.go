@@ -86,10 +86,10 @@ func (b *basis) identify(d *directory, state *fsm.State) (Identity, error) {
 			return Identity{}, errInvalid
 		}
 		who, err := parentOf(record.Owner).owner(d, state)
-		if err != nil || !who.ServiceAccount && !d.limitedBy(state, who, record).callsAsPerson() {
+		if err != nil || !who.ServiceAccount && !who.limitedBy(record).callsAsPerson() {
 			return Identity{}, errInvalid
 		}
-		return d.narrowed(state, d.limitedBy(state, who, record), record.Roles), nil
+		return d.narrowed(state, who.limitedBy(record), record.Roles), nil
 	case b.Trust != nil:
 		who, err := b.Trust.identify(d, state)
 		if err != nil || audienceOf(state, who.Workload.record) != b.Audience {

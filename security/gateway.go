@@ -21,8 +21,7 @@ type GatewayRequirement struct {
 	// of an administrator never opens a service.
 	Users bool
 	// Audience names the service behind the gateway. An access token that is bound to services
-	// passes only if this is one of them, or if this is empty and only services' URLs bind the token.
-	// Other credentials pass whatever it is.
+	// passes only if this is one of them. Other credentials pass whatever it is.
 	Audience string
 }
 

@@ -77,8 +77,6 @@ type Identity struct {
 	missing    []string // assigned roles that do not exist
 	// limit has all roles that a narrow credential can ever have; nil: it is not narrow.
 	limit []string
-	// alsoUnnamed: a token with Audiences is also valid wherever no audience is stated.
-	alsoUnnamed bool
 	// deniedRunAs is the user that the caller wants to run as but may not.
 	deniedRunAs string
 	// credential is what the caller presented, and directory is where to judge it again.

@@ -202,7 +202,7 @@ func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Iden
 		life = sessionLife
 	}
 	record := o.ledger.RecordOf(pair, kept, client, life)
-	record.Roles, record.Audiences, record.Service = owner.limit, owner.storedAudiences(), owner.Service
+	record.Roles, record.Audiences, record.Service = owner.limit, owner.Audiences, owner.Service
 	if owner.Expires != 0 {
 		record.Expires = min(record.Expires, owner.Expires)
 		if owner.Expires-record.Created < time.Second.Milliseconds() {

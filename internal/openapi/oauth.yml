@@ -146,7 +146,7 @@ components:
           x-enum-varnames: [ClientCredentials, JWTBearer, TokenExchange]
         scope: {type: string, description: "Narrows the token to these roles, with spaces between them."}
         # As a list, oapi-codegen would send resource[0], which binds nothing.
-        resource: {type: string, description: Binds the token to this service of `oauth.audiences`. It may be repeated.}
+        resource: {type: string, description: Binds the token to a service's `url` or an entry of `oauth.audiences`. It may be repeated.}
         audience: {type: string, description: The same as `resource`.}
         service: {type: string, description: "Confines the token to this service, such as `shop/orders`."}
         outlast: {type: boolean, description: "With `service`, asks for a token that lives for twice that service's `outage`."}

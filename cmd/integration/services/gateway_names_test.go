@@ -40,6 +40,8 @@ func TestGatewayWarnsAboutEveryNameThatDoesNotExist(t *testing.T) {
 		warns(admin.Terminal, "role=shop-read,viewer&account=apps/ci,apps/*,elastic/kibana&users=true&challenge=basic")
 		warns(admin.Terminal, "privilege=shop:read,shop:undefined,shop:data:read/cart&audience=https://shop.example")
 		warns(admin.Terminal, "account=apps/ci&audience=https://Shop.example:443/")
+		admin.Must("service", "create", "apps/stock", "--service-url", "https://stock.example", "--rule", "ci: accounts=apps/ci")
+		warns(admin.Terminal, "account=apps/ci&audience=https://stock.example")
 		warns(admin.Terminal, "role=shop-read,shop-raed&role=unheard-of", "role shop-raed does not exist; did you mean shop-read?", "role unheard-of does not exist")
 		warns(admin.Terminal, "account=apps/cj,aps/*", "account apps/cj does not exist; did you mean apps/ci?", "account aps/* does not exist")
 		warns(admin.Terminal, "privilege=shop:raed,shpo:read", "privilege shop:raed does not exist; did you mean shop:read?", "privilege shpo:read does not exist")

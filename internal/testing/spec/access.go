@@ -63,7 +63,7 @@ func (s *State) Authenticate(c Credential, at Moment) Answer {
 	return s.first(s.bearer(c, at, passesAPI))
 }
 
-func passesAPI(c Caller) bool { return c.Service == "" && c.Audience != ListedAudience }
+func passesAPI(c Caller) bool { return c.Service == "" && c.Audience == "" }
 
 // Requirement is what a gateway states in place of a service. An empty field requires nothing.
 type Requirement struct {
@@ -78,7 +78,7 @@ func (s *State) Require(c Credential, r Requirement, at Moment) Answer {
 		switch {
 		case c.Service != "", !c.IsAccount && !r.Users:
 			return false
-		case c.Audience != "" && c.Audience != r.Audience && (r.Audience != "" || c.Audience == ListedAudience):
+		case c.Audience != "" && c.Audience != r.Audience:
 			return false
 		case r.Account != "" && (!c.IsAccount || !matchesAccount([]string{r.Account}, c.Name)):
 			return false

@@ -59,7 +59,6 @@ func settingRows(settings map[string]json.RawMessage, source string) (rows [][]s
 var weakSettings = map[string]string{
 	"auth.consistency=available":  "a node that is cut off may now accept a revoked credential, for up to auth.available.max_age",
 	"service_token.max_lifetime=": "without service_token.max_lifetime, new tokens need not expire",
-	"oauth.audiences=":            "without oauth.audiences, an access token is bound only if it is requested for the url of a service",
 }
 
 func settingsSetCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {

@@ -110,5 +110,12 @@ func audiences(ctx context.Context, c *cli.Client) (names []string, err error) {
 	if list, isSet := settings.Persistent["oauth.audiences"]; err == nil && isSet {
 		err = json.Unmarshal(list, &names)
 	}
-	return names, c.Explained(err)
+	if err != nil {
+		return nil, c.Explained(err)
+	}
+	services, err := matchingServices(ctx, c, "*")
+	for _, service := range services {
+		names = append(names, service.URL)
+	}
+	return names, err
 }
