@@ -14,6 +14,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"jeton/client/tokentext"
 )
 
 // GuardOptions are the optional settings of a [Guard].
@@ -54,7 +56,8 @@ type GuardOptions struct {
 //
 // Other requests get a 401 or a 403, or a 503 if no node decides within five seconds. As behind
 // [Client.Protect], the next handler sees no credential, and finds the caller with [CallerFrom]. If the
-// service has a token_header, the next handler gets the caller's own Authorization.
+// service has a token_header, the next handler gets the caller's own Authorization, unless that repeats the
+// token or has the form of an access token.
 //
 // If the service has an outage time, the Guard keeps admitting the callers that it knows, and keeps their
 // requests open, for that long after it has last reached a node that could decide.
@@ -273,7 +276,15 @@ func (d *cachedDecision) headers(o *openRequest, request http.Header) http.Heade
 			header[name] = slices.Clip(identity[i : i+1])
 		}
 	}
-	if own := request["Authorization"]; own != nil && (d.forwardAuthorization || o.tokenHeader != "") {
+	own := request["Authorization"]
+	if o.tokenHeader != "" {
+		var withheld []string
+		if !d.forwardKey {
+			withheld = request[o.tokenHeader]
+		}
+		own = tokentext.Without(own, withheld)
+	}
+	if len(own) > 0 && (d.forwardAuthorization || o.tokenHeader != "") {
 		header["Authorization"] = own
 	}
 	if o.tokenHeader != "" { // a service could take another spelling for the key that Jeton has checked

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"jeton/client/tokentext"
 )
 
 // checkTimeout bounds how long a request waits for the cluster's decision.
@@ -137,7 +139,11 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, new(identityValues).read(identity)))
 	r.Header = withIdentity(r.Header, identity)
-	delete(r.Header, name)
+	// X-API-Key may be the service's own key, or repeat the token that is in Authorization.
+	keys, words := r.Header[keyHeader], strings.Fields(strings.Join(authorization, " "))
+	if name == keyHeader || len(tokentext.Without(keys, words)) < len(keys) {
+		delete(r.Header, keyHeader)
+	}
 	defer RemoveConsoleCookies(w.Header()) // the trailers, or all headers if the handler writes nothing
 	serveCopy(g.next, &cookieWriter{ResponseWriter: w, ctx: r.Context()}, r)
 }

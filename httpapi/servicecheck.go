@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 
+	"jeton/client/tokentext"
 	"jeton/internal/headers"
 	"jeton/security"
 	"jeton/security/service"
@@ -142,9 +143,12 @@ func answerPassage(p security.Passage, claims gatewayClaims, response http.Heade
 	if p.TokenHeader == "" {
 		return
 	}
-	for _, name := range []string{"Authorization", keyHeader} {
-		response.Set(name, strings.Join(claims.Header[name], ", "))
+	var withheld []string
+	if p.Key == "" {
+		withheld = claims.Header.Values(p.TokenHeader)
 	}
+	response.Set("Authorization", strings.Join(tokentext.Without(claims.Header["Authorization"], withheld), ", "))
+	response.Set(keyHeader, strings.Join(claims.Header[keyHeader], ", "))
 	response.Set(p.TokenHeader, p.Key)
 	if claims.want.anyTokenHeader && p.Key == "" {
 		response.Set(envoyRemoveHeader, strings.ToLower(p.TokenHeader))

@@ -1,4 +1,4 @@
-// Package tokentext finds the token in a file that a person has written.
+// Package tokentext finds tokens in text: a file that a person has written, or a header.
 //
 // The package is exported only so that Jeton's server can share it. It may change in any release.
 package tokentext

@@ -56,12 +56,11 @@ func (v values) AllCredentials() (all []credentials) {
 	return all
 }
 
-// AllTokenHeaders returns every header that has a token at some site, once and in lower case.
-func (v values) AllTokenHeaders() (names []string) {
+// AllTokenHeaders returns every header that may have a token at some service, once and in lower case.
+func (v values) AllTokenHeaders() []string {
+	names := []string{"authorization"}
 	for _, c := range v.AllCredentials() {
-		for _, name := range c.Credentials() {
-			names = append(names, strings.ToLower(name))
-		}
+		names = append(names, strings.ToLower(c.TokenHeader))
 	}
 	slices.Sort(names)
 	return slices.Compact(names)

@@ -30,7 +30,7 @@ paths:
             X-Jeton-Token: {description: The name of its service token or trust., schema: {type: string}}
             X-Jeton-Trust: {description: The trust that admitted its JWT. Empty for other callers., schema: {type: string}}
             X-Jeton-Subject: {description: "The JWT's `sub`, percent-encoded. Empty for other callers.", schema: {type: string}}
-            Authorization: {description: "For a service, the value that it may get in place of the caller's. It is empty without `forward_keys`. With a `token_header`, it is the caller's own.", schema: {type: string}}
+            Authorization: {description: "For a service, the value that it may get in place of the caller's. It is empty without `forward_keys`. With a `token_header`, it is the caller's own, unless that repeats the token or has the form of an access token.", schema: {type: string}}
             X-Api-Key: {description: Like `Authorization`., schema: {type: string}}
             X-Jeton-Any-Path: {description: "For a service, `true` if the path has not decided. Otherwise the gateway must remove the headers that change a path.", schema: {type: string}}
             X-Jeton-Token-Header: {description: "With `X-Jeton-Guard`, the service's `token_header` if the guard has stated a different one. A 403 has it too.", schema: {type: string}}

@@ -67,6 +67,9 @@ var basics = []group{{title: "Callers", cases: []entranceCase{
 			return d.identity(d.ask("GET", "/", "", credential...))
 		})
 	}},
+	{"A token in `Authorization`, and again in `X-API-Key`", removed, nil, func(_ *testing.T, d *deployment) string {
+		return d.fate("GET", "/", "X-API-Key", d.ci, bearer(d.ci)...)
+	}},
 	{"No token, a wrong one, or a revoked one", "401 that asks for Bearer", nil, func(t *testing.T, d *deployment) string {
 		token, revoke := d.revocable(t)
 		d.ask("GET", "/", "", bearer(token)...).has(t, "before the revocation", http.StatusOK)
@@ -164,6 +167,12 @@ var tokenHeaderCases = []entranceCase{
 			return d.identity(r) + ", with the JWT"
 		}
 		return d.identity(r)
+	}},
+	{"A token there, and again in `Authorization`", removed, nil, func(_ *testing.T, d *deployment) string {
+		return d.fate("GET", "/", "Authorization", "Bearer "+d.ci, d.tokenHeader, d.ci)
+	}},
+	{"A token there, and an access token in `Authorization`", removed, at("401", atProtect), func(_ *testing.T, d *deployment) string {
+		return d.fate("GET", "/", "Authorization", "Bearer "+anAccessToken(), d.tokenHeader, d.ci)
 	}},
 	{"A token in `Authorization`", "401", at(asCaller, atProtect), func(_ *testing.T, d *deployment) string {
 		return d.identity(d.ask("GET", "/", "", bearer(d.ci)...))

@@ -109,9 +109,13 @@ function check(r)
     if env.JETON_REFUSE then return tonumber(env.JETON_REFUSE) end
     if not env.JETON_REQUIRE then return 404 end
     local bearer, key = "", ""
-    if env.JETON_BEARER or not env.JETON_HEADER then bearer, given.Authorization = given.Authorization or "", nil end
+    if env.JETON_BEARER or env.JETON_SERVICES or not env.JETON_HEADER then bearer, given.Authorization = given.Authorization or "", nil end
     if env.JETON_HEADER then key, given[env.JETON_HEADER] = given[env.JETON_HEADER] or "", nil end
     if bearer == "" and env.JETON_HEADER and not env.JETON_SERVICES then bearer = "Bearer " .. key end
+    -- A service must not receive an Authorization that repeats the token, or has an access token.
+    for word in (given.Authorization or ""):gmatch("[^%s,]+") do
+        if word == key or #word == 56 and word:find("^AQE") then given.Authorization = nil end
+    end
     for name in pairs(r:headers_in_table()) do
         if name:lower():match("^remote%W") or name:lower():match("^x%Wjeton%W") then given[name] = nil end
     end
@@ -151,7 +155,7 @@ function check(r)
         given[name] = headers[name:lower()]
     end
     if env.JETON_SERVICES then
-        if env.JETON_BEARER then given.Authorization = nonempty(headers.authorization) end
+        given.Authorization = nonempty(headers.authorization)
         given[env.JETON_HEADER] = nonempty(headers[key_at_node:lower()])
         if headers["x-jeton-any-path"] ~= "true" then remove(replaces_path, r) end
         if given["Remote-User"] == "" then given["Remote-User"], given["Remote-Groups"], given["X-Jeton-Token"] = nil, nil, nil end
