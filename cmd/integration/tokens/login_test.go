@@ -19,9 +19,10 @@ import (
 // The client asks the runner through http.DefaultTransport, so this test needs the real network.
 func TestAJobLogsInWithTheJWTOfItsPlatform(t *testing.T) {
 	t.Parallel()
-	const cluster, service = "https://jeton.example", "https://api.example"
+	const service = "https://api.example"
 	n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}}).Nodes[0]
-	address := []string{"JETON_URL=" + n.URL(), "JETON_CACERT=" + filepath.Join(n.Dir, "data", "ca.crt")}
+	cluster := n.URL()
+	address := []string{"JETON_URL=" + cluster, "JETON_CACERT=" + filepath.Join(n.Dir, "data", "ca.crt")}
 	admin := commandtest.OperatorAt(t, n)
 	issuer := testissuer.Offline("https://token.actions.githubusercontent.com", "ES256")
 	for _, put := range [][2]string{
@@ -96,10 +97,9 @@ func TestAJobLogsInWithTheJWTOfItsPlatform(t *testing.T) {
 	login(actions, "--audience", "https://other.example").Expect(t, exit.Failed, "", "oauth.audiences")
 	login(append(slices.Clone(actions), "ACTIONS_ID_TOKEN_REQUEST_TOKEN=x")).Expect(t, exit.Failed, "", "did not give the job a JWT (HTTP 403)")
 
+	login(actions, "--audience", cluster).Expect(t, exit.Failed, "", "did not restrict the access token")
 	admin.Must("settings", "set", "oauth.audiences=")
-	if o := login(actions, "--audience", service); o.Code != exit.OK || !strings.Contains(o.Stderr, "warning: the access token is not bound") {
-		t.Errorf("%+v", o)
-	}
+	login(actions, "--audience", service).Expect(t, exit.Failed, "", "oauth.audiences")
 
 	last := login(actions)
 	admin.Must("trust", "delete", "apps/deploy/main")
