@@ -29,7 +29,7 @@ func main() {
 		fmt.Fprintln(w, "go_goroutines", runtime.NumGoroutine())
 	})
 
-	server := http.Server{Addr: *listen, Handler: jeton.Protect(service, "account=apps/*"), ReadHeaderTimeout: 10 * time.Second}
+	server := http.Server{Addr: *listen, Handler: jeton.Protect(service, "account=apps/*", "audience=orders"), ReadHeaderTimeout: 10 * time.Second}
 	// Callers on other machines need ListenAndServeTLS: a token must not cross a network unencrypted.
 	log.Fatal(server.ListenAndServe())
 }

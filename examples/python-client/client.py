@@ -1,8 +1,9 @@
 """Calls a protected service every second, with short-lived access tokens.
 
-usage: client.py ACCOUNT TOKEN_FILE URL
+usage: client.py ACCOUNT TOKEN_FILE AUDIENCE URL
 
-TOKEN_FILE has a token of the service account, which is sent to Jeton alone. The environment has
+TOKEN_FILE has a token of the service account, which is sent to Jeton alone. The access tokens
+work only at the service that AUDIENCE names. The environment has
 JETON_URL, with one node or several separated by commas, and JETON_CACERT.
 This needs Python 3.9 or newer.
 """
@@ -17,9 +18,9 @@ from urllib.request import Request, urlopen
 
 
 class Client:
-    def __init__(self, jeton, account, token_file, ca_file=None):
+    def __init__(self, jeton, account, token_file, audience, ca_file=None):
         self.nodes = [node.strip().rstrip("/") for node in jeton.split(",")]
-        self.account, self.token_file = account, token_file
+        self.account, self.token_file, self.audience = account, token_file, audience
         self.tls = ssl.create_default_context(cafile=ca_file)
         self.renew()
 
@@ -27,7 +28,8 @@ class Client:
         """Gets an access token. The token in the file may have been rotated, so this reads it again."""
         with open(self.token_file, encoding="ascii") as file:
             secret = file.read().strip()
-        form = {"grant_type": "client_credentials", "client_id": self.account, "client_secret": secret}
+        form = {"grant_type": "client_credentials", "client_id": self.account, "client_secret": secret,
+                "audience": self.audience}
         answer = self._request_token(urlencode(form).encode())
         self.access_token = answer["access_token"]
         self.renew_at = time.monotonic() + 0.9 * answer["expires_in"]
@@ -65,11 +67,11 @@ class Client:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 4:
+    if len(sys.argv) != 5:
         sys.exit(__doc__)
-    account, token_file, url = sys.argv[1:]
+    account, token_file, audience, url = sys.argv[1:]
     try:
-        client = Client(os.environ["JETON_URL"], account, token_file, os.environ.get("JETON_CACERT"))
+        client = Client(os.environ["JETON_URL"], account, token_file, audience, os.environ.get("JETON_CACERT"))
         while True:
             with client.open(url) as response:
                 print(response.read().decode(), end="", flush=True)

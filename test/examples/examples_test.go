@@ -19,13 +19,22 @@ import (
 func TestExamples(t *testing.T) {
 	j := startJeton(t)
 	service := j.startService(t, j.url)
+	first := newExample(t, j, "go-service", service)
+	setup, _ := lastLine(first.documented(0))
+	first.run(setup)
 	for name, run := range map[string]func(*testing.T, *example){
 		"go-service": goService, "python-client": pythonClient, "cron-job": cronJob, "ci-runner": ciRunner, "prometheus": prometheus,
 		"team-pipeline": teamPipeline,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			run(t, newExample(t, j, name, service))
+			e := newExample(t, j, name, service)
+			run(t, e)
+			for _, c := range e.calls() {
+				if name != "go-service" && !strings.HasPrefix(c.authorization, "Bearer AQEB") {
+					t.Error("the service got something other than an access token")
+				}
+			}
 		})
 	}
 }
@@ -91,7 +100,8 @@ func pythonClient(t *testing.T, e *example) {
 			t.Errorf("the client used an expired access token: %d", c.status)
 		}
 	}
-	e.run("echo 'Authorization: " + second.authorization + "' >revoked.token; examples/ci-runner/access-token.sh revoke revoked.token")
+	e.run("echo 'Authorization: " + second.authorization + "' >revoked.token; " +
+		"JETON_ACCOUNT=apps/report JETON_TOKEN=$(cat report.token) examples/ci-runner/access-token.sh revoke revoked.token")
 	later := len(e.calls()) + 1 // one call may be on its way, and the lines of earlier ones may be unread
 	for len(e.calls()) <= later {
 		next()
@@ -114,8 +124,8 @@ func cronJob(t *testing.T, e *example) {
 	if out := e.run(job); out != "" {
 		t.Errorf("cron would mail %q", out)
 	}
-	e.run("echo x >cron.token")
-	if out, err := e.command(job).CombinedOutput(); err == nil || !strings.Contains(string(out), "401") {
+	e.run("jeton token revoke apps/cron/nightly")
+	if out, err := e.command(job).CombinedOutput(); err == nil || !strings.Contains(string(out), "cannot log in") {
 		t.Errorf("a refused job: %v %s", err, out)
 	}
 }
@@ -124,7 +134,7 @@ func ciRunner(t *testing.T, e *example) {
 	needs(t, "curl")
 	e.run(e.documented(0))
 	secret := e.run("jeton token create apps/ci/github 2>/dev/null")
-	out, err := e.command("JETON_ACCOUNT=apps/ci JETON_TOKEN=wrong examples/ci-runner/access-token.sh create wrong.token").CombinedOutput()
+	out, err := e.command("JETON_ACCOUNT=apps/ci JETON_TOKEN=wrong examples/ci-runner/access-token.sh create wrong.token orders").CombinedOutput()
 	if _, absent := os.Stat(filepath.Join(e.dir, "wrong.token")); err == nil || absent == nil || !strings.Contains(string(out), "401") {
 		t.Errorf("a refused job: %v %s", err, out)
 	}
@@ -184,6 +194,9 @@ func prometheus(t *testing.T, e *example) {
 	}
 	job := file.ScrapeConfigs[0]
 	job.Client.SetDirectory(filepath.Join(e.dir, "examples", "prometheus"))
+	_, node, _ := strings.Cut(e.url, ",") // unlike those of `jeton dev`, it has TLS
+	job.Client.OAuth2.TokenURL = strings.Replace(job.Client.OAuth2.TokenURL, "http://127.0.0.1:9200", node, 1)
+	job.Client.OAuth2.TLSConfig.CAFile = e.run("echo $JETON_CACERT")
 	if err := job.Client.Validate(); err != nil {
 		t.Fatal(err)
 	}

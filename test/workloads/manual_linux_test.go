@@ -26,7 +26,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/client"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
@@ -172,10 +171,15 @@ func serveHosts(t *testing.T, node string, issuers ...*testissuer.Issuer) string
 		mux.HandleFunc(host+"/keys", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(i.JWKS()) })
 	}
 	mux.Handle("jeton.example/", httputil.NewSingleHostReverseProxy(must(url.Parse(node))))
-	deploy := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = io.WriteString(w, r.Header.Get("Remote-User")+" by "+r.Header.Get("X-Jeton-Trust"))
+	// The service's gateway asks the node.
+	mux.HandleFunc("api.example/deploy", func(w http.ResponseWriter, r *http.Request) {
+		check := must(http.NewRequestWithContext(r.Context(), r.Method, node+"/_jeton/check/apps/api/deploy", nil))
+		check.Header.Set("Authorization", r.Header.Get("Authorization"))
+		decision := must(http.DefaultClient.Do(check))
+		defer decision.Body.Close()
+		w.WriteHeader(decision.StatusCode)
+		_, _ = io.WriteString(w, decision.Header.Get("Remote-User")+" by "+decision.Header.Get("X-Jeton-Trust"))
 	})
-	mux.Handle("api.example/deploy", must(client.New(client.Config{URL: node})).Protect(deploy, "account="+account))
 
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
 	template := &x509.Certificate{DNSNames: hosts, NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true}
