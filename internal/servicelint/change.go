@@ -40,7 +40,6 @@ func weakerKeys(before, after service.Service) (warnings []string) {
 		{losesTLS(before.Upstream, after.Upstream), "[upstream] no longer has TLS, so requests reach the service in plain text"},
 		{!before.ForwardKeys && after.ForwardKeys, "with [forward_keys], the service gets its callers' imported keys, and could use them elsewhere"},
 		{!before.CORSPreflight && after.CORSPreflight, "with [cors_preflight], anybody's preflight requests reach every path of the service"},
-		{before.TokenHeader == "" && after.TokenHeader != "", "with [token_header], Authorization reaches the service unchecked, even if it holds a token of Jeton"},
 	} {
 		if change.made {
 			warnings = append(warnings, change.warning)

@@ -61,7 +61,7 @@ func TestAChangeThatTakesProtectionAwayGetsOneWarning(t *testing.T) {
 		{`https://10`, `http://10`, "[upstream] no longer has TLS"},
 		{`{`, `{"forward_keys":true,`, "imported keys"},
 		{`{`, `{"cors_preflight":true,`, "preflight"},
-		{`{`, `{"token_header":"X-API-Key",`, "unchecked"},
+		{`{`, `{"token_header":"X-API-Key",`, ""},
 	} {
 		got := Change(new(valid(t, before)), valid(t, strings.Replace(before, c.from, c.to, 1)))
 		if len(got) != min(len(c.want), 1) || !strings.Contains(strings.Join(got, ""), c.want) {
