@@ -59,7 +59,7 @@ func (a *assessment) aboutUnreached(u fleet.Unreached) Finding {
 		f.Remedy = "check the url's scheme and the certificate; the log of such a proxy has the error"
 	case u.Loopback:
 		f.Cause += "; its guard listens only on loopback"
-		f.Remedy = fmt.Sprintf("unless a load balancer on its machine forwards the calls, restart the guard with --listen 0.0.0.0:%d", u.GuardPort)
+		f.Remedy = fmt.Sprintf("unless a load balancer on its machine forwards the calls, restart the guard with --listen 0.0.0.0:%d and TLS, as in docs/protect/tls.md", u.GuardPort)
 	case u.GuardPort != 0:
 		f.Cause += fmt.Sprint("; its guard listens on port ", u.GuardPort)
 		f.Remedy = "unless the url's port is forwarded to that port, correct it with 'jeton service update " + u.Service + " --service-url URL'"
