@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -27,6 +28,10 @@ type Config struct {
 	// within a second, so a CA rotation needs no restart. If the file becomes unusable, the previous
 	// certificates stay in use.
 	CAFile string
+
+	// AllowPlainHTTP lets credentials go to nodes and services beyond loopback without TLS, as behind a service
+	// mesh. Otherwise [New] and [Client.Transport] refuse such an address with [ErrPlainHTTP].
+	AllowPlainHTTP bool
 
 	// Locate, if set, takes the place of URL, and of an empty CAFile, for a cluster whose addresses change. The
 	// Client calls it whenever it reads a credential, but never concurrently. While Locate fails, the Client sends
@@ -59,12 +64,13 @@ type Config struct {
 	Password Secret
 }
 
-// FromEnv returns the configuration in JETON_URL, JETON_CACERT, JETON_TOKEN, JETON_USER and
-// JETON_PASSWORD. A password without a user is that of the user elastic.
+// FromEnv returns the configuration in JETON_URL, JETON_CACERT, JETON_TOKEN, JETON_USER, JETON_PASSWORD and
+// JETON_ALLOW_PLAIN_HTTP. A password without a user is that of the user elastic.
 func FromEnv() Config {
 	// A value from a Kubernetes Secret often ends with a line break.
 	getenv := func(name string) string { return strings.TrimRight(os.Getenv(name), "\r\n") }
 	config := Config{URL: getenv("JETON_URL"), CAFile: getenv("JETON_CACERT"), User: getenv("JETON_USER"), Password: Secret(getenv("JETON_PASSWORD"))}
+	config.AllowPlainHTTP, _ = strconv.ParseBool(getenv("JETON_ALLOW_PLAIN_HTTP")) // an invalid value allows nothing
 	if token := getenv("JETON_TOKEN"); token != "" {
 		config.Token = Static(token)
 	}
@@ -114,7 +120,7 @@ func New(config Config) (*Client, error) {
 		return nil, errors.New("jeton: a CA file and a transport exclude each other: configure the CA in the transport")
 	}
 	c := &Client{nodes: nodes, transport: config.Transport, token: config.Token, user: config.User, password: func() Secret { return config.Password }}
-	c.nodes.locate = config.Locate
+	c.nodes.locate, c.nodes.allowPlainHTTP = config.Locate, config.AllowPlainHTTP
 	if err := c.nodes.set(config.URL); err != nil {
 		return nil, err
 	}

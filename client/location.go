@@ -38,6 +38,8 @@ type nodeList struct {
 	ca     *caFile                  // nil unless the Location names the CA file
 	dial   dnscache.DialFunc        // of the default transport, without checkConnections
 
+	allowPlainHTTP bool
+
 	mu      sync.Mutex // keeps an older Location from replacing a newer Location
 	latest  atomic.Pointer[[]*url.URL]
 	cluster atomic.Pointer[string]
@@ -62,6 +64,9 @@ func (l *nodeList) set(addresses string) error {
 	known := slices.Clone(l.all())
 	for address := range strings.SplitSeq(addresses, ",") {
 		node, err := parseNode(strings.TrimSpace(address))
+		if err == nil {
+			err = CheckEncrypted(node, l.allowPlainHTTP)
+		}
 		if err != nil {
 			return err
 		}
@@ -135,6 +140,9 @@ func (c *Client) Pin(ctx context.Context, read func() error) (context.Context, e
 			if after, err = c.nodes.refresh(); err == nil && slices.Equal(before, after) {
 				return context.WithValue(ctx, pinKey{c.nodes}, after), readErr
 			}
+		}
+		if errors.Is(err, ErrPlainHTTP) {
+			return ctx, err
 		}
 		if attempt == pinAttempts || !sleep.For(ctx, pinPause) {
 			return ctx, fmt.Errorf("%w: %w", ErrUnavailable, cmp.Or(err, errRelocated))

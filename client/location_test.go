@@ -14,7 +14,7 @@ type enrolling struct{ reads, begins, pace int }
 
 func (d *enrolling) read() (url, token string) {
 	d.reads++
-	steps := [][2]string{{"http://staging", "staging"}, {"", "staging"}, {"", "production"}, {"http://production", "production"}}
+	steps := [][2]string{{"https://staging", "staging"}, {"", "staging"}, {"", "production"}, {"https://production", "production"}}
 	step := steps[min(max(0, d.reads-d.begins)*d.pace, len(steps)-1)]
 	return step[0], step[1]
 }

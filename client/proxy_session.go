@@ -24,7 +24,9 @@ type ProxyConfig struct {
 	NewTLSTransport func(*tls.Config) http.RoundTripper
 	// Target is set if the proxy sends requests to a fixed address instead of the service's url.
 	Target *url.URL
-	Logger *slog.Logger
+	// AllowPlainHTTP is as in [Config].
+	AllowPlainHTTP bool
+	Logger         *slog.Logger
 }
 
 // A ProxySession keeps an access token for a proxy that forwards requests to one service, as `jeton proxy` does.
@@ -134,10 +136,11 @@ func (p *ProxySession) Send(ctx context.Context, token *AccessToken, retryable b
 
 // transportTo returns the transport that verifies the service.
 func (p *ProxySession) transportTo(to *destination) (http.RoundTripper, error) {
+	target := cmp.Or(p.config.Target, to.url) // nil if no login has named a url
 	if to.root == "" {
-		return p.config.Transport, nil
+		return p.config.Transport, CheckEncrypted(target, p.config.AllowPlainHTTP || target == nil)
 	}
-	return to.transport(cmp.Or(p.config.Target, to.url).Scheme, func(config *tls.Config) (http.RoundTripper, error) {
+	return to.transport(target.Scheme, func(config *tls.Config) (http.RoundTripper, error) {
 		return p.config.NewTLSTransport(config), nil
 	})
 }

@@ -35,7 +35,7 @@ import (
 // Jeton gives the root only to a caller that the service admits, so all this begins with the first such login.
 //
 // Otherwise, every server that you call through it receives the token. A redirect gets the token only while
-// scheme, host and port stay the same.
+// scheme, host and port stay the same. Beyond loopback, a request needs https or [Config].AllowPlainHTTP.
 func (c *Client) Transport(l Login, base http.RoundTripper) http.RoundTripper {
 	if base == nil {
 		base = http.DefaultTransport
@@ -45,12 +45,13 @@ func (c *Client) Transport(l Login, base http.RoundTripper) http.RoundTripper {
 	if l.Service != "" {
 		tokens.destination.Store(new(destination))
 	}
-	return &loginTransport{base, c.transport, tokens}
+	return &loginTransport{base, c.transport, tokens, !c.nodes.allowPlainHTTP}
 }
 
 type loginTransport struct {
 	base, toJeton http.RoundTripper
 	tokens        *tokenSource
+	needsTLS      bool // beyond loopback
 }
 
 // newOnDemandSource returns a tokenSource whose logins get the values of the context of the request that starts them.
@@ -61,6 +62,12 @@ func newOnDemandSource() *tokenSource {
 func (t *loginTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if leftOrigin(req) {
 		return t.base.RoundTrip(req)
+	}
+	if err := CheckEncrypted(req.URL, !t.needsTLS); err != nil {
+		if req.Body != nil {
+			_ = req.Body.Close()
+		}
+		return nil, err
 	}
 	token, err := t.tokens.token(req.Context(), !isStream(req))
 	if err != nil {
