@@ -51,6 +51,7 @@ type Options struct {
 
 	TrustedProxies []netip.Prefix // peers whose X-Forwarded-For, -Proto and -Host are believed
 	Resolver       Resolver
+	AllowPlainHTTP bool // listeners and nodes beyond loopback may lack TLS
 }
 
 // Resolver lets nginx look up an upstream's name when a request needs it. Without one, nginx resolves
@@ -134,7 +135,7 @@ func Generate(name string, o Options) (Config, error) {
 	}
 	if o.Certificate == "" && k.name != GatewayAPI && slices.ContainsFunc(v.Listeners, func(l listener) bool { return l.TLS }) {
 		config.Steps = append(config.Steps, "Some services have https URLs. Save a certificate for all their hosts, followed by its key, as "+v.Certificate+
-			", or name its file with --certificate. If TLS ends before this gateway, give --listen PORT instead.")
+			", or name its file with --certificate. If TLS ends before this gateway, give --listen PORT --allow-plain-http instead.")
 	}
 	return config, nil
 }

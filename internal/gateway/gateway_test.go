@@ -23,7 +23,18 @@ func documented() Options {
 		Nodes:   []string{"https://node0.example:9200", "https://node1.example:9200", "https://node2.example:9200"},
 		Require: []string{"account=apps/ci"},
 		Service: "http://127.0.0.1:8080",
+
+		AllowPlainHTTP: true,
 	}
+}
+
+// documentedFor gives a controller in Kubernetes an upstream that it can reach.
+func documentedFor(name string) Options {
+	o := documented()
+	if name == "ingress-nginx" || name == GatewayAPI {
+		o.Service = "http://orders.internal.example:8080"
+	}
+	return o
 }
 
 var everybody = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0")}
@@ -40,7 +51,7 @@ func generate(t *testing.T, name string, o Options) string {
 // The golden files show a reviewer how a change to a template affects the whole configuration.
 func TestConfigurationsMatchTheGoldenFiles(t *testing.T) {
 	for _, name := range Names() {
-		o := documented()
+		o := documentedFor(name)
 		if name == GatewayAPI {
 			o = withServices(service("shop/orders", "https://orders.example", "http://orders.shop.svc:8080"))
 			o.Nodes = []string{"https://jeton.jeton.svc:9200"}
@@ -154,7 +165,7 @@ func TestWhatCannotWorkIsRefused(t *testing.T) {
 		{"ingress-nginx", func(o *Options) { o.Preflight = true }, "not available for ingress-nginx"},
 		{"ingress-nginx", func(o *Options) { o.Listen = "8000" }, "not available for ingress-nginx"},
 	} {
-		o := documented()
+		o := documentedFor(c.gateway)
 		c.change(&o)
 		if _, err := Generate(c.gateway, o); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s, %+v: %v, want %q", c.gateway, o, err, c.want)
@@ -163,7 +174,7 @@ func TestWhatCannotWorkIsRefused(t *testing.T) {
 }
 
 func TestYAMLConfigurationsAreYAML(t *testing.T) {
-	plain, ingress := documented(), documented()
+	plain, ingress := documentedFor("ingress-nginx"), documented()
 	plain.Nodes, plain.Require = []string{"http://[::1]:9200"}, []string{"account=*"}
 	ingress.Hosts, ingress.Service, ingress.TokenHeader, ingress.GRPC = []string{"API.example"}, "http://shop.prod.svc.cluster.local", "X-API-Key", true
 	full := documented()
@@ -200,7 +211,7 @@ func TestChangedHeadersMakeIngressNginxReload(t *testing.T) {
 		func(o *Options) { o.Require = append(o.Require, "audience=https://shop.example") },
 		func(o *Options) { o.TokenHeader = "X-API-Key" },
 	} {
-		o := documented()
+		o := documentedFor("ingress-nginx")
 		change(&o)
 		text := generate(t, "ingress-nginx", o)
 		authURL := regexp.MustCompile(`/auth-url: (.*)`).FindStringSubmatch(text)[1]
@@ -218,7 +229,7 @@ func TestTheStepsAndTheManualSayHowEachGatewayLoadsAChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, k := range kinds {
-		o := documented()
+		o := documentedFor(k.name)
 		o.Require = []string{"service=shop/orders"}
 		config, err := Generate(k.name, o)
 		if err != nil || k.reload == "" || !strings.HasSuffix(config.Reload, k.reload) || !strings.Contains(string(page), "`"+k.reload+"`") {

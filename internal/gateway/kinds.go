@@ -12,6 +12,8 @@ type kind struct {
 	name  string
 	dir   string   // has the CA file, the certificate and the script by default
 	steps []string // what the operator does with the configuration
+	// kubernetes is set for manifests. Their controller runs in a pod of its own, and has the listeners.
+	kubernetes bool
 	// notes returns what else the operator must know about this configuration.
 	notes func(values) []string
 	// reload is the command that makes the gateway read its configuration and the CA again.
@@ -44,16 +46,19 @@ var kinds = []kind{
 	{name: "envoy", dir: "/etc/envoy", reload: "systemctl restart envoy", refuse: refuseOtherKeyHeader, steps: []string{
 		"Save this as /etc/envoy/envoy.yaml.",
 	}},
-	{name: "ingress-nginx", dir: "/etc/jeton", refuse: refuseForIngress, notes: warnOutsideKubernetes, steps: []string{
+	{name: "ingress-nginx", dir: "/etc/jeton", kubernetes: true, refuse: refuseForIngress, steps: []string{
 		"Merge the first ConfigMap into the controller's own, and apply the rest with kubectl. The gateway's files are those in the controller's pods.",
 	}, reload: "kubectl -n ingress-nginx rollout restart deployment/ingress-nginx-controller", whenToReload: "The controller loads what you apply, but a changed CA needs a restart"},
-	{name: GatewayAPI, refuse: refuseForGatewayAPI, notes: routeNotes, steps: []string{
+	{name: GatewayAPI, kubernetes: true, refuse: refuseForGatewayAPI, notes: routeNotes, steps: []string{
 		"Save this as routes.yaml. It needs the Gateway API's experimental channel, 1.4 or newer, and a gateway that supports the filter ExternalAuth.",
 	}, reload: "kubectl apply -f routes.yaml", whenToReload: "Apply it, and check that a request without a token gets a 401"},
 }
 
 // refuseSite returns why the gateway cannot serve the site, or nil.
 func (k kind) refuseSite(s site) error {
+	if k.kubernetes && s.Upstream.isLoopback() {
+		return errors.New("the controller cannot reach a service on loopback; replace " + s.Upstream.URL() + " by http://NAME.NAMESPACE.svc:PORT")
+	}
 	if k.name == GatewayAPI {
 		return refuseRoute(s)
 	}

@@ -84,17 +84,8 @@ func refuseRoute(s site) error {
 	return nil
 }
 
-func warnOutsideKubernetes(v values) (warnings []string) {
-	for _, u := range v.Upstreams {
-		if u.isLoopback() {
-			warnings = append(warnings, "warning: the controller cannot reach a service on loopback; replace "+u.URL()+" by http://NAME.NAMESPACE.svc:PORT")
-		}
-	}
-	return warnings
-}
-
 func routeNotes(v values) []string {
 	jeton := v.Jeton()
-	return append(warnOutsideKubernetes(v), fmt.Sprintf("The routes attach to the Gateway %s/%s, and ask the Service %s/%s. Name others with --parent and --node https://NAME.NAMESPACE.svc:9200.",
-		v.Parent.Namespace, v.Parent.Name, jeton.Namespace, jeton.Name))
+	return []string{fmt.Sprintf("The routes attach to the Gateway %s/%s, and ask the Service %s/%s. Name others with --parent and --node https://NAME.NAMESPACE.svc:9200.",
+		v.Parent.Namespace, v.Parent.Name, jeton.Namespace, jeton.Name)}
 }

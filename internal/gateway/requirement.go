@@ -31,9 +31,12 @@ func parseRequirement(flags []string) (requirement.Requirement, error) {
 	if e, ok := errors.AsType[*requirement.Error](err); ok {
 		return nil, fmt.Errorf("--require %q %s", e.Parameter, e.Why)
 	}
+	firstAccount := slices.IndexFunc(r, func(p requirement.Parameter) bool { return p.Name == requirement.Account })
 	switch {
 	case err != nil:
 		return nil, errors.New("say who may pass, with --services PATTERN, or with --require account=NAMESPACE/SERVICE, role=NAME or privilege=APPLICATION:PRIVILEGE")
+	case r[firstAccount+1:].Has(requirement.Account): // a caller can have several roles or privileges
+		return nil, errors.New("a caller has one account, which would have to match every account= in --require; to admit any of several, give them separated by commas, as in account=shop/web,shop/batch")
 	case len(r.String()) > maxRequirement:
 		return nil, fmt.Errorf("--require is longer than %d bytes: give the accounts a role, and require that", maxRequirement)
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func withServices(services ...Service) Options {
-	return Options{Nodes: documented().Nodes, Pattern: "*/*", Services: services}
+	return Options{Nodes: documented().Nodes, Pattern: "*/*", Services: services, AllowPlainHTTP: true}
 }
 
 func service(name, url, upstream string) Service {
@@ -91,7 +91,6 @@ func TestTheStepsSayWhatAConfigurationNeeds(t *testing.T) {
 		{"haproxy", documented(), "resolves names only when it loads", true},
 		{"nginx", withServices(orders), "/etc/nginx/jeton.pem", true},
 		{"nginx", behindBalancer, "jeton.pem", false},
-		{"gateway-api", withServices(orders), "cannot reach a service on loopback", true},
 	} {
 		config, err := Generate(c.gateway, c.options)
 		if err != nil || slices.ContainsFunc(config.Steps, func(step string) bool { return strings.Contains(step, c.step) }) != c.want {

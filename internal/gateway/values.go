@@ -187,7 +187,23 @@ func (o Options) check(k kind) (v values, err error) {
 	v.useResolver(o.Resolver, sites)
 	v.arrange(sites)
 	v.IdlePerUpstream = cmp.Or(int(o.Idle), idlePerUpstream(o.Pattern, len(v.Upstreams)))
-	return v, v.conflict(k, o)
+	return v, cmp.Or(v.conflict(k, o), v.checkEncrypted(k, o))
+}
+
+// checkEncrypted fails if tokens would cross the network without TLS, from callers or to the nodes.
+func (v values) checkEncrypted(k kind, o Options) error {
+	const orAllow = "; if you trust the network, add --allow-plain-http"
+	exposed := func(a address) bool { return !a.TLS && !a.isLoopback() && !o.AllowPlainHTTP }
+	if i := slices.IndexFunc(v.Nodes, exposed); i >= 0 {
+		return fmt.Errorf("%s would get tokens without TLS: use https for the nodes"+orAllow, v.Nodes[i].URL())
+	}
+	switch i := slices.IndexFunc(v.Sites, func(s site) bool { return exposed(s.Listen) }); {
+	case i < 0 || k.kubernetes:
+		return nil
+	case o.Pattern != "" && o.Listen == "":
+		return fmt.Errorf("callers of %s would send their tokens without TLS: give that service an https url, or give --listen 127.0.0.1:PORT"+orAllow, v.Sites[i].ServiceName())
+	}
+	return fmt.Errorf("callers would send their tokens to %s without TLS: give --certificate, or --listen 127.0.0.1:%d"+orAllow, v.Listen, v.Listen.Port)
 }
 
 // conflict returns why options that are each valid do not work together, or nil.

@@ -51,6 +51,7 @@ func newService(t *testing.T, h http.Handler) (url string) {
 
 // complete adds the site's nodes. By default apps/ci may reach the site's service.
 func (s *site) complete(o generator.Options) generator.Options {
+	o.AllowPlainHTTP = true // for the ports of services' URLs, and the default port
 	for _, n := range s.Nodes {
 		o.Nodes = append(o.Nodes, n.URL())
 	}

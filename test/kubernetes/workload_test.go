@@ -71,7 +71,7 @@ accounts:
 // front of a server that answers with the caller's name.
 func (r release) startOrders(flags ...string) {
 	r.t.Helper()
-	gateway := r.jeton(append([]string{"gateway", "nginx", "--listen", "8000", "--ca-file", "/etc/jeton/ca.crt"}, flags...)...)
+	gateway := r.jeton(append([]string{"gateway", "nginx", "--listen", "8000", "--allow-plain-http", "--ca-file", "/etc/jeton/ca.crt"}, flags...)...)
 	r.kubectl("create", "configmap", "orders", "--from-literal", `nginx.conf=daemon off; pid /tmp/pid; events {}
 		http { access_log off; server { listen 127.0.0.1:8080; return 200 $http_remote_user; }`+"\n"+gateway+"\n}")
 	r.apply(`{apiVersion: v1, kind: Pod, metadata: {name: orders, labels: {app.kubernetes.io/name: orders}}, spec: {

@@ -27,7 +27,7 @@ var unreachableEstates = []brokenEstate{
 		},
 		severity: finding.Warning, title: unreached, state: finding.Degraded,
 		runbook: "listens only on loopback", alert: "JetonProxyPortFailing",
-		advice: "--listen 0.0.0.0:8000", repair: func(e *estate) { e.replaceGuard("0.0.0.0:8000", e.upstream) },
+		advice: "--listen 0.0.0.0:8000", repair: func(e *estate) { e.replaceGuard("0.0.0.0:8000", e.upstream, "--allow-plain-http") },
 	},
 	{
 		name: "the url has the wrong port",

@@ -66,22 +66,3 @@ func TestMistakesAboutAutomaticTLSAreExplained(t *testing.T) {
 		}
 	})
 }
-
-func TestOnlyAGuardBeyondLoopbackWithoutTLSWarnsAboutPlainText(t *testing.T) {
-	t.Parallel()
-	if testkit.RealTime {
-		t.Skip("the race detector is on, so the guard would really listen beyond loopback")
-	}
-	testkit.Virtual(t, func(t *testing.T) {
-		s := newShop(t)
-		s.admin().Must("service", "update", "shop/orders", "--service-url", "https://orders.example")
-		for flags, warns := range map[string]bool{
-			"--listen 0.0.0.0:8001": true, "--listen :8002": true,
-			"--listen 8003": false, "--listen [::1]:8004": false, "--listen 0.0.0.0:8005 --tls auto": false,
-		} {
-			if log := s.guard(strings.Fields(flags)...).Stderr.String(); strings.Contains(log, "beyond loopback without TLS") != warns {
-				t.Errorf("with %s, the log is:\n%s", flags, log)
-			}
-		}
-	})
-}

@@ -27,7 +27,7 @@ func TestGatewayWarnsAboutEveryNameThatDoesNotExist(t *testing.T) {
 		}
 		warns := func(o commandtest.Terminal, requirement string, want ...string) {
 			t.Helper()
-			got := o.Jeton("gateway", "nginx", "--upstream", "http://127.0.0.1:8080", "--require", requirement)
+			got := o.Jeton("gateway", "nginx", "--listen", "127.0.0.1:8000", "--upstream", "http://127.0.0.1:8080", "--require", requirement)
 			if got.Code != exit.OK || !strings.Contains(got.Stdout, "X-Jeton-Require") || strings.Count(got.Stderr, "warning:") != len(want) {
 				t.Errorf("%s: exit code %d, want %d warnings in\n%s", requirement, got.Code, len(want), got.Stderr)
 			}

@@ -17,11 +17,11 @@ import (
 const gatewayMembers = `{"nodes":[{"http_address":"a.example:9200","state":"leader"},{"http_address":"b.example:9200","state":"silent"},{"http_address":"c.example:9200","state":"leaving"}]}`
 
 func gatewayArgs(more ...string) []string {
-	return append([]string{"gateway", "nginx", "--require", "account=apps/ci", "--upstream", "http://127.0.0.1:8080"}, more...)
+	return append([]string{"gateway", "nginx", "--require", "account=apps/ci", "--upstream", "http://127.0.0.1:8080", "--listen", "127.0.0.1:8000"}, more...)
 }
 
 func TestGatewayUsesTheMembersThatStay(t *testing.T) {
-	o := commandtest.NewStub(t, map[string]string{"GET /_jeton/nodes": gatewayMembers}).Run(t, gatewayArgs()...)
+	o := commandtest.NewStub(t, map[string]string{"GET /_jeton/nodes": gatewayMembers}).Run(t, gatewayArgs("--allow-plain-http")...)
 	if o.Code != exit.OK || !strings.Contains(o.Stdout, "server a.example:9200;\n    server b.example:9200;") || strings.Contains(o.Stdout, "c.example") ||
 		strings.Contains(o.Stdout, "proxy_ssl") || !strings.Contains(o.Stderr, "do not use TLS") {
 		t.Errorf("%+v", o)
@@ -73,15 +73,12 @@ func TestGatewayPrintsTheMatchingServicesAndSaysWhichItSkips(t *testing.T) {
 				t.Errorf("%s: %+v", name, o)
 			}
 		}
-		o := admin.Jeton("gateway", "nginx", "--services", "shop/o*", "--services", "billing/*", "--node", "https://a.example:9200")
+		o := admin.Jeton("gateway", "nginx", "--services", "shop/o*", "--services", "billing/*", "--node", "https://a.example:9200", "--allow-plain-http")
 		if !strings.Contains(o.Stdout, "server a.example:9200;") || strings.Count(o.Stdout, "X-Jeton-Require") != 2 {
 			t.Errorf("%+v", o)
 		}
-		admin.Jeton("gateway", "nginx", "--services", "shpo/*").Expect(t, exit.Failed, "", "shpo/* matches 0")
-		if o := admin.Jeton("gateway", "nginx", "--services", "shop/*", "--services", "biling/*"); o.Code != exit.OK || !strings.Contains(o.Stderr, "warning: --services biling/* matches no service") {
-			t.Errorf("%+v", o)
-		}
-		if o := admin.Jeton("gateway", "nginx", "--require", "service=shop/ordres", "--upstream", "http://127.0.0.1:8080"); !strings.Contains(o.Stderr, "did you mean shop/orders?") {
+		admin.Jeton("gateway", "nginx", "--services", "shpo/*").Expect(t, exit.Failed, "", "shpo/* matches no service")
+		if o := admin.Jeton("gateway", "nginx", "--require", "service=shop/ordres", "--listen", "127.0.0.1:8000", "--upstream", "http://127.0.0.1:8080"); !strings.Contains(o.Stderr, "did you mean shop/orders?") {
 			t.Errorf("%+v", o)
 		}
 	})
@@ -96,7 +93,7 @@ func TestGatewayTakesTheTokenHeaderAndTheSchemeFromTheServicesRecord(t *testing.
 			t.Fatal(a.Body)
 		}
 		for _, which := range [][]string{{"--services", "shop/*"}, {"--require", "service=shop/git", "--upstream", "http://git.internal:8080"}} {
-			o := admin.Jeton(append([]string{"gateway", "nginx", "--listen", "8000", "--trusted-proxies", "10.0.0.0/8", "--resolver", "192.0.2.53"}, which...)...)
+			o := admin.Jeton(append([]string{"gateway", "nginx", "--listen", "8000", "--allow-plain-http", "--trusted-proxies", "10.0.0.0/8", "--resolver", "192.0.2.53"}, which...)...)
 			for _, want := range []string{`"service=shop/git&token_header=Private-Token"`, "10.0.0.0/8 trusted;", "_https;", "resolver 192.0.2.53:53;"} {
 				if !strings.Contains(o.Stdout, want) {
 					t.Errorf("want %s in %+v", want, o)

@@ -37,6 +37,7 @@ type Client struct {
 	urlFile    string // has the nodes' addresses; "" if a flag or a variable has them
 	URLFromEnv bool   // JETON_URL has the nodes' addresses
 
+	allowPlainHTTP  bool      // see Program.AllowsPlainHTTP
 	emptyCredential string    // a credential's variable that is set without a value
 	cas             []byte    // the content of the CA file, which may be a pipe; nil for the system's CAs
 	remembered      bool      // the addresses are those that `jeton login` has remembered
@@ -53,7 +54,7 @@ func (c Client) to(nodes ...*url.URL) (*Client, error) {
 	}
 	var err error
 	c.Nodes = nodes
-	c.API, err = jetonclient.New(jetonclient.Config{URL: strings.Join(addresses, ","), Transport: &c})
+	c.API, err = jetonclient.New(jetonclient.Config{URL: strings.Join(addresses, ","), Transport: &c, AllowPlainHTTP: c.allowPlainHTTP})
 	return &c, err
 }
 
@@ -61,7 +62,7 @@ func (c Client) to(nodes ...*url.URL) (*Client, error) {
 func (c *Client) At(address string) (*Client, error) {
 	other, err := c.to(&url.URL{Scheme: c.Base().Scheme, Host: address})
 	if err != nil {
-		return nil, fmt.Errorf("%q is not the address of a node", address)
+		return nil, fmt.Errorf("cannot use the node's address %q: %w", address, c.Explained(err))
 	}
 	return other, nil
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"net/netip"
 	"net/url"
 	"strings"
 )
@@ -13,7 +12,7 @@ func (p *Program) ClientAt(addresses []string, cas []byte) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Client{HTTP: p.httpClientFor(cas), Unattended: true}.to(nodes...)
+	return Client{HTTP: p.httpClientFor(cas), Unattended: true, allowPlainHTTP: p.AllowsPlainHTTP(ClientFlags{})}.to(nodes...)
 }
 
 // AddressCorrection says how to correct the form of a node's address, or returns "" if the form is right. It does
@@ -35,16 +34,10 @@ func AddressCorrection(address string) string {
 	return ""
 }
 
-// IsLoopback reports whether the host of a URL names this machine.
-func IsLoopback(host string) bool {
-	address, _ := netip.ParseAddr(host) // the zero address is not loopback
-	return address.IsLoopback() || strings.EqualFold(host, "localhost")
-}
-
 func parseURLs(addresses []string) (nodes []*url.URL, err error) {
 	nodes = make([]*url.URL, len(addresses))
 	for i, address := range addresses {
-		if nodes[i], err = parseURL(address); err != nil {
+		if nodes[i], err = parseURL(strings.TrimSpace(address)); err != nil {
 			return nil, err
 		}
 	}

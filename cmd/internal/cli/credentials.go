@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -39,6 +40,7 @@ type ClientFlags struct {
 	PasswordFile string
 	token        string
 	TokenFile    string
+	plainHTTP    bool
 
 	// Enrolled is set by --identity, which takes the place of JETON_CACERT even if the directory has no CA.
 	// Only ServerClient uses the directory.
@@ -59,6 +61,17 @@ func (f *ClientFlags) RegisterAddress(flags *pflag.FlagSet) {
 // RegisterNodeURL adds a second name for --url, for a command in which --url would be ambiguous.
 func (f *ClientFlags) RegisterNodeURL(flags *pflag.FlagSet) {
 	flags.StringVar(&f.url, "node-url", "", "`URL` of any node; this command refuses --url (JETON_URL)")
+}
+
+// RegisterPlainHTTP adds --allow-plain-http, for a command that handles the tokens of other programs.
+func (f *ClientFlags) RegisterPlainHTTP(flags *pflag.FlagSet) {
+	flags.BoolVar(&f.plainHTTP, "allow-plain-http", false, "let tokens travel to and from other machines without TLS (JETON_ALLOW_PLAIN_HTTP=true)")
+}
+
+// AllowsPlainHTTP reports whether the user lets credentials leave this machine without TLS.
+func (p *Program) AllowsPlainHTTP(f ClientFlags) bool {
+	allowed, _ := strconv.ParseBool(p.Getenv("JETON_ALLOW_PLAIN_HTTP")) // an invalid value allows nothing
+	return allowed || f.plainHTTP
 }
 
 func (f *ClientFlags) Register(flags *pflag.FlagSet) {
@@ -140,7 +153,7 @@ func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Client{HTTP: p.httpClientFor(cas), cas: cas, staleCAAdvice: p.staleCAAdvice(f), remembered: f.rememberedURL != "", URLFromEnv: p.urlFromEnv(f.url), flags: f.Words(), warnings: &nodeWarnings{p: p}, progress: p.progress}.to(nodes...)
+	return Client{HTTP: p.httpClientFor(cas), cas: cas, staleCAAdvice: p.staleCAAdvice(f), remembered: f.rememberedURL != "", URLFromEnv: p.urlFromEnv(f.url), flags: f.Words(), warnings: &nodeWarnings{p: p}, progress: p.progress, allowPlainHTTP: p.AllowsPlainHTTP(f)}.to(nodes...)
 }
 
 func (p *Program) caFile(f ClientFlags) string {

@@ -23,6 +23,8 @@ type LocalFlags struct {
 	url    string
 	caCert string
 	Config ConfigFlags
+	// Anonymous is set by a command that sends no credential, and so needs no TLS.
+	Anonymous bool
 }
 
 func (f *LocalFlags) Register(flags *pflag.FlagSet) {
@@ -58,7 +60,7 @@ func (p *Program) LocalClient(f LocalFlags, timeout time.Duration) (*Client, err
 		return nil, err
 	}
 	h.Timeout = timeout
-	return Client{HTTP: h, NoCA: noCA, URLFromEnv: p.urlFromEnv(f.url), warnings: &nodeWarnings{p: p}}.to(base)
+	return Client{HTTP: h, NoCA: noCA, URLFromEnv: p.urlFromEnv(f.url), warnings: &nodeWarnings{p: p}, allowPlainHTTP: f.Anonymous || p.AllowsPlainHTTP(ClientFlags{})}.to(base)
 }
 
 // localURL is the address of a node with these settings, from its own machine.

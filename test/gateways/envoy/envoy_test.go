@@ -90,6 +90,7 @@ func TestEnvoyAcceptsTheConfiguration(t *testing.T) {
 // load fails for unknown fields, as Envoy does.
 func load(t *testing.T, o gateway.Options) *bootstrap.Bootstrap {
 	t.Helper()
+	o.AllowPlainHTTP = true
 	config, err := gateway.Generate("envoy", o)
 	if err != nil {
 		t.Fatal(err)

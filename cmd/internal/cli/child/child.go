@@ -52,7 +52,7 @@ func NoProxy(p *cli.Program, further ...string) (variables []string) {
 // MayHoldCredential also covers the variables with which a job of GitHub or Forgejo requests a JWT.
 func MayHoldCredential(variable string) bool {
 	name, _, _ := strings.Cut(strings.ToUpper(variable), "=") // Windows ignores the case
-	return name != "JETON_URL" && name != "JETON_CACERT" && name != "JETON_LOGIN_DIR" &&
+	return name != "JETON_URL" && name != "JETON_CACERT" && name != "JETON_LOGIN_DIR" && name != "JETON_ALLOW_PLAIN_HTTP" &&
 		slices.ContainsFunc([]string{"JETON_", "ELASTIC_PASSWORD", "ACTIONS_ID_TOKEN_REQUEST_"}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 

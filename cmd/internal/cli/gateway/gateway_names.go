@@ -48,15 +48,6 @@ func warnUnknownNames(ctx context.Context, p *cli.Program, c *cli.Client, r requ
 	}
 }
 
-// warnRepeatedAccount corrects the belief that conditions are alternatives. Only accounts get the warning, because a
-// caller can have several roles or privileges.
-func warnRepeatedAccount(p *cli.Program, r requirement.Requirement) {
-	first := slices.IndexFunc(r, func(condition requirement.Parameter) bool { return condition.Name == requirement.Account })
-	if r[first+1:].Has(requirement.Account) {
-		p.Notef("warning: a caller has one account, which must match every account= in --require; to admit any of several, give them separated by commas, as in account=shop/web,shop/batch")
-	}
-}
-
 // isKnown reports whether a name in a requirement matches one in the cluster. The requirement can
 // have patterns of accounts, and the cluster patterns of privileges.
 func isKnown(kind, name string, known []string) bool {

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -47,14 +48,15 @@ func requiredService(ctx context.Context, c *cli.Client, r requirement.Requireme
 	return matchingServices(ctx, c, r[i].Value)
 }
 
-// warnUnmatched names misspelt patterns, whose services the configuration would silently lack.
-func warnUnmatched(p *cli.Program, o gateway.Options) {
+// checkPatterns refuses misspelt patterns, whose services the configuration would silently lack.
+func checkPatterns(o gateway.Options) error {
 	for pattern := range strings.SplitSeq(o.Pattern, ",") {
 		pattern = strings.TrimSpace(pattern)
-		if pattern != "" && !slices.ContainsFunc(o.Services, func(s gateway.Service) bool { return wildcard.MatchStars(pattern, s.Name) }) {
-			p.Notef("warning: --services %s matches no service that you may see; jeton service list shows them", cli.Visible(pattern))
+		if !slices.ContainsFunc(o.Services, func(s gateway.Service) bool { return wildcard.MatchStars(pattern, s.Name) }) {
+			return fmt.Errorf("--services %s matches no service that you may see; jeton service list shows them", cli.Visible(pattern))
 		}
 	}
+	return nil
 }
 
 // warnAutoTLS names the services whose callers trust only certificates that a gateway cannot get.

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -51,7 +52,8 @@ It renews a renewable token in --token-file by itself. With --identity, it also 
 a rotation of the cluster's CA, and the replacement of its nodes.
 
 With --tls auto, it gets its certificate from the cluster, and keeps the key in memory.
-Callers trust that certificate if the service has --tls auto too.
+Callers trust that certificate if the service has --tls auto too. Beyond loopback, the
+guard needs TLS or --allow-plain-http.
 
 After SIGINT or SIGTERM, open requests have ten seconds to finish. SIGHUP reopens
 the access log.`,
@@ -65,7 +67,7 @@ the access log.`,
 			case o.service == "list":
 				return cli.UsageErrorf("this command runs a guard; did you mean 'jeton fleet list'?")
 			case o.listen == "":
-				return cli.UsageErrorf("--listen is missing: give a port such as 8000, or 0.0.0.0:8000 for callers on other machines")
+				return cli.UsageErrorf("--listen is missing: give a port such as 8000, or 0.0.0.0:8443 with --tls auto for callers on other machines")
 			case strings.TrimSuffix(o.upstream, "/") == "http://"+string(o.listen):
 				return cli.UsageErrorf("--upstream is the guard's own address: give that of the service")
 			case o.tls != "" && o.tls != service.AutoTLS:
@@ -74,6 +76,8 @@ the access log.`,
 				return cli.UsageErrorf("--tls auto gets its certificate from the cluster: leave out --tls-cert and --tls-key")
 			case (o.tlsCert == "") != (o.tlsKey == ""):
 				return cli.UsageErrorf("give both --tls-cert and --tls-key, or neither")
+			case o.tls == "" && o.tlsCert == "" && client.CheckEncrypted(&url.URL{Host: string(o.listen)}, p.AllowsPlainHTTP(o.nodes)) != nil:
+				return cli.UsageErrorf("callers would send their tokens to %s without TLS: add --tls auto, or --tls-cert and --tls-key; if you trust the network, add --allow-plain-http", o.listen)
 			}
 			if err := o.identity.Apply(cmd.Flags(), &o.nodes); err != nil {
 				return err
@@ -96,6 +100,7 @@ the access log.`,
 	flags.StringVar(&o.tls, "tls", "", "set `mode` to auto to serve --listen with a certificate from the cluster, for the hosts in the service's url and tls_hosts")
 	flags.StringVar(&o.tlsCert, "tls-cert", "", "`file` with the certificate for --listen, read again when it changes")
 	flags.StringVar(&o.tlsKey, "tls-key", "", "`file` with the certificate's key")
+	o.nodes.RegisterPlainHTTP(flags)
 	flags.StringVar(&o.accessLog, "access-log", "", "append a line of JSON for each request to this `file`, - for stdout")
 	return cmd
 }

@@ -85,7 +85,6 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	scheme := "https://"
 	if plain {
 		scheme = "http://"
-		g.warnAboutPlainHTTP(listening)
 	}
 	if o.adminListen != "" {
 		admin := newServer(g.adminHandler(), g.log)
@@ -109,7 +108,7 @@ func (g *process) connect(ctx context.Context, p *cli.Program) error {
 	if err != nil {
 		return err
 	}
-	nodes, err := p.ServerClient(g.nodes, credential, nil, g.log)
+	nodes, err := p.ServerClient(g.nodes, credential, g.log)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"net/netip"
 	"sync/atomic"
 
 	"jeton/internal/system/localfile"
@@ -26,13 +25,6 @@ func (g *process) listenerTLS(on machine.Machine) (config *tls.Config, stop func
 
 func servingTLS(certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)) *tls.Config {
 	return &tls.Config{GetCertificate: certificate, NextProtos: []string{"h2", "http/1.1"}}
-}
-
-// warnAboutPlainHTTP takes the address on which the guard really listens, because --listen may have a name.
-func (g *process) warnAboutPlainHTTP(listening string) {
-	if at, _ := netip.ParseAddrPort(listening); !at.Addr().IsLoopback() {
-		g.log.Warn("this guard listens beyond loopback without TLS, so tokens cross the network in plain text; add --tls auto, or --tls-cert and --tls-key", "address", listening)
-	}
 }
 
 // followCertificate loads a certificate, and loads it again whenever one of its files changes.

@@ -81,7 +81,7 @@ func (f *Flag) Client(p *cli.Program, flags *pflag.FlagSet, nodes *cli.ClientFla
 	if err != nil {
 		return nil, err
 	}
-	return p.ServerClient(*nodes, credential, nil, slog.New(slog.DiscardHandler))
+	return p.ServerClient(*nodes, credential, slog.New(slog.DiscardHandler))
 }
 
 // DNSFile returns the file that keeps the nodes' last known IP addresses.

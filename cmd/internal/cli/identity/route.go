@@ -86,12 +86,12 @@ func usableURLs(ctx context.Context, p *cli.Program, c *cli.Client) (urls []stri
 		probes.Go(func() { _, failures[i] = node.API.LoginInfo(ctx) })
 	}
 	probes.Wait()
-	remote := !cli.IsLoopback(c.Base().Hostname()) // that node has enrolled the machine
+	remote := !client.IsLoopback(c.Base().Hostname()) // that node has enrolled the machine
 	for i, err := range failures {
 		switch node := c.Nodes[i]; {
 		case err == nil, *node == *c.Base():
 			urls = append(urls, node.String())
-		case remote && cli.IsLoopback(node.Hostname()): // the string was created on a node, or through a tunnel
+		case remote && client.IsLoopback(node.Hostname()): // the string was created on a node, or through a tunnel
 		case errors.As(err, new(x509.HostnameError)), errors.As(err, new(x509.UnknownAuthorityError)), errors.Is(err, http.ErrSchemeMismatch):
 			p.Notef("warning: %s is left out, because it has no certificate for that address from the same CA", node)
 		default:

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/cmd/internal/cli"
+	"jeton/client"
 	"jeton/cmd/internal/forward"
 	"jeton/internal/system/errno"
 	"jeton/internal/system/machine"
@@ -66,7 +66,7 @@ func (l callers) Accept() (net.Conn, error) {
 func isOwnHost(host string, local net.Addr, allowed []string) bool {
 	tcp, isTCP := local.(*net.TCPAddr)
 	name := (&url.URL{Host: host}).Hostname()
-	return !isTCP || cli.IsLoopback(name) || tcp.IP.Equal(net.ParseIP(name)) ||
+	return !isTCP || client.IsLoopback(name) || tcp.IP.Equal(net.ParseIP(name)) ||
 		slices.ContainsFunc(allowed, func(other string) bool { return strings.EqualFold(other, name) })
 }
 

@@ -88,6 +88,7 @@ code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignore
 			if o.ports, err = parsePorts(args, to); err != nil {
 				return err
 			}
+			o.allowPlainHTTP = p.AllowsPlainHTTP(o.nodes)
 			p.TuneCollector(cli.ForwarderCollector)
 			return run(cmd.Context(), p, o)
 		},
@@ -101,7 +102,7 @@ code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignore
 	o.identity.Register(flags)
 	flags.StringArrayVar(&to, "to", nil, "reach a service at this address instead of its url, as `SERVICE=URL`")
 	flags.StringVar(&o.upstreamCA, "upstream-cacert", "", "`file` with the CAs of https services without tls: auto, instead of the system's; read again when it changes")
-	flags.BoolVar(&o.allowPlainHTTP, "allow-plain-http", false, "send tokens to services and nodes on other machines without TLS")
+	o.nodes.RegisterPlainHTTP(flags)
 	flags.StringSliceVar(&o.allowedHosts, "allow-host", nil, "a further `name` by which callers may reach the ports")
 	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez, /readyz and /metrics, without authentication")
 	return cmd

@@ -53,20 +53,6 @@ func TestAPortForOtherMachinesAcceptsOnlyItsOwnNames(t *testing.T) {
 	}
 }
 
-func TestOnlyLoopbackGetsATokenWithoutTLS(t *testing.T) {
-	for address, want := range map[string]bool{
-		"https://a.example": true, "http://127.0.0.2:80": true, "http://[::1]": true, "http://localhost": true,
-		"http://a.example": false, "http://192.0.2.1": false, "http://127.0.0.1.example": false,
-	} {
-		if err := (options{}).checkEncrypted(parseTarget(address)); (err == nil) != want {
-			t.Errorf("%s: %v", address, err)
-		}
-		if err := (options{allowPlainHTTP: true}).checkEncrypted(parseTarget(address)); err != nil {
-			t.Errorf("%s with the flag: %v", address, err)
-		}
-	}
-}
-
 func TestAnHTTPAddressInToIsNotReportedAsAMissingRule(t *testing.T) {
 	if problem := problemOf(loginError{recordError{client.ErrNeedsHTTPS}}); problem != client.Failing {
 		t.Errorf("the problem is %q", problem)

@@ -157,7 +157,7 @@ func (x *process) ignoreHangups() (stop func()) {
 // connect prepares the logins, but sends nothing.
 func (x *process) connect(p *cli.Program) (err error) {
 	x.nodes.SendsSession = x.asMe
-	if x.jeton, err = p.ServerClient(x.nodes, nil, x.checkEncrypted, x.log); err != nil {
+	if x.jeton, err = p.ServerClient(x.nodes, nil, x.log); err != nil {
 		return err
 	}
 	if x.asMe {

@@ -60,7 +60,7 @@ func (x *process) checkTarget(s *client.ProxySession, p port, token client.Acces
 		}
 		return recordError{fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: %s; if only the url is missing, set it with 'jeton service update --service-url', or give its address with --to %[1]s=URL", p.service, x.caller(), remedy)}
 	}
-	if err := x.checkEncrypted(target); err != nil && p.to == nil {
+	if err := client.CheckEncrypted(target, x.allowPlainHTTP); err != nil && p.to == nil {
 		return recordError{err}
 	} else if err != nil && token.ServiceRoot == "" { // with a root, --allow-plain-http is the wrong advice
 		return err
@@ -101,6 +101,7 @@ func (x *process) newSession(p port, transport *forward.Transport) (s *client.Pr
 		Transport:       transport,
 		NewTLSTransport: func(config *tls.Config) http.RoundTripper { return transport.WithTLS(config) },
 		Target:          p.to,
+		AllowPlainHTTP:  x.allowPlainHTTP,
 		Logger:          x.log.With("service", p.service),
 	})
 	return s

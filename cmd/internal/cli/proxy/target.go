@@ -1,15 +1,12 @@
 package proxy
 
 import (
-	"fmt"
 	"net"
 	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-
-	"jeton/cmd/internal/cli"
 )
 
 // parseTarget returns the address of a service, or nil if the text is not one.
@@ -19,14 +16,6 @@ func parseTarget(text string) *url.URL {
 		return nil
 	}
 	return u
-}
-
-// checkEncrypted fails if a token that is sent to this address could be read on its way.
-func (o options) checkEncrypted(u *url.URL) error {
-	if u.Scheme == "https" || cli.IsLoopback(u.Hostname()) || o.allowPlainHTTP {
-		return nil
-	}
-	return fmt.Errorf("%s would get a token without TLS: use https, or give --allow-plain-http if you trust the network", u)
 }
 
 // isBelow reports whether a path is that of the target, or lies below it.

@@ -27,6 +27,9 @@ func (c *devCluster) environ(p *cli.Program, password string) []string {
 	if first.settings.HTTPTLS() && first.settings.HTTPSSLCertificate == "" {
 		environ = append(environ, "JETON_CACERT="+filepath.Join(first.settings.PathData, "ca.crt"))
 	}
+	if c.isPlainBeyondLoopback() {
+		environ = append(environ, "JETON_ALLOW_PLAIN_HTTP=true")
+	}
 	return append(environ, child.NoProxy(p)...)
 }
 

@@ -30,6 +30,11 @@ func (c *devCluster) elasticPassword(p *cli.Program, given string) (string, erro
 	return "", fmt.Errorf("the cluster in %s is from an earlier run, and its password is not stored: set ELASTIC_PASSWORD to the one that was shown then", c.plan[0].clusterDir())
 }
 
+// isPlainBeyondLoopback reports whether -E has both moved the nodes off loopback and turned off their TLS.
+func (c *devCluster) isPlainBeyondLoopback() bool {
+	return !c.plan[0].settings.HTTPTLS() && !jetonclient.IsLoopback(c.plan[0].settings.HTTPPublish())
+}
+
 // applyDevFiles applies the files to the cluster in the environment of p.
 func applyDevFiles(ctx context.Context, p *cli.Program, files apply.Files) error {
 	c, err := p.NewClient(cli.ClientFlags{})
@@ -72,5 +77,5 @@ func noteRemoteServices(ctx context.Context, p *cli.Program, c *cli.Client) erro
 
 func isRemote(address string) bool {
 	u, err := url.Parse(address)
-	return err == nil && u.Host != "" && !cli.IsLoopback(u.Hostname())
+	return err == nil && u.Host != "" && !jetonclient.IsLoopback(u.Hostname())
 }

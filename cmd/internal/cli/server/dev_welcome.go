@@ -81,6 +81,9 @@ func (c *devCluster) welcome(sh devShell, getenv func(string) string) welcome {
 		w.Curl = sh.curlWithCA + ca
 		variables = append(variables, devVariable{"JETON_CACERT", ca})
 	}
+	if c.isPlainBeyondLoopback() {
+		variables = append(variables, devVariable{"JETON_ALLOW_PLAIN_HTTP", sh.quote("true")})
+	}
 	if c.bootstrapped {
 		w.Password = c.password
 		variables = append(variables, devVariable{"JETON_PASSWORD", sh.quote(c.password)})

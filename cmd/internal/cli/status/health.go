@@ -17,7 +17,7 @@ import (
 )
 
 func ReadyCommand(p *cli.Program) *cobra.Command {
-	var local cli.LocalFlags
+	local := cli.LocalFlags{Anonymous: true}
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "ready",
