@@ -75,9 +75,9 @@ func environment(s shop) {
 		script += "; cat /proc/$PPID/environ; true"
 	}
 	cmd, token := s.command(s.record(s.serve(describe), "")+"=0", "--", "sh", "-c", script), strings.TrimSpace(testkit.ReadFile(s.T, s.tokenFile))
-	cmd.Env = append(cmd.Env, "JETON_TOKEN="+token, "COPY=Bearer "+token, "JETON_JWT=secret", "ACTIONS_ID_TOKEN_REQUEST_TOKEN=secret", "KEPT=1")
+	cmd.Env = append(cmd.Env, "JETON_TOKEN="+token, "COPY=Bearer "+token, "JETON_JWT=secret", "ACTIONS_ID_TOKEN_REQUEST_TOKEN=secret", "KEPT=1", "JETON_ALLOW_PLAIN_HTTP=true")
 	o := programtest.Finish(s.T, cmd)
-	if o.Code != 0 || !strings.Contains(o.Stdout, "KEPT=1") || !strings.Contains(o.Stdout, "JETON_URL=") {
+	if o.Code != 0 || !strings.Contains(o.Stdout, "KEPT=1") || !strings.Contains(o.Stdout, "JETON_URL=") || !strings.Contains(o.Stdout, "JETON_ALLOW_PLAIN_HTTP=true") {
 		s.Errorf("%+v", o)
 	}
 	for _, secret := range []string{token, programtest.Password, "=secret"} {
