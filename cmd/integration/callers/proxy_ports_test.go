@@ -32,7 +32,7 @@ func lockedOut(s shop) {
 	proxy := s.start(theirs+"="+address, plain+"=0", s.record(s.serve(describe), "")+"=0", "--token-file", s.tokenFile, "--url", node)
 	s.get(proxy.Ready()).want(http.StatusOK, "")
 	proxy.WaitLogged("has no rule for shop/web")
-	proxy.WaitLogged("would get a token without TLS")
+	proxy.WaitLogged("would get credentials without TLS")
 	s.get("http://"+address).want(http.StatusBadGateway, "login_failed", "has no rule for shop/web")
 
 	// Each attempt uses one of the 1,000 access tokens that the other ports need too.

@@ -21,7 +21,7 @@ func TestAFailureThroughAProxyNamesTheProxy(t *testing.T) {
 	for _, scheme := range []string{"http", "https"} {
 		for _, proxy := range []string{"127.0.0.1:1", refusing.Listener.Addr().String()} {
 			cmd := programtest.Command(t, "node", "list", "--url", scheme+"://jeton.invalid:9200") // a process reads its proxy once
-			cmd.Env = append(cmd.Env, scheme+"_proxy=http://kim:hunter2@"+proxy)
+			cmd.Env = append(cmd.Env, scheme+"_proxy=http://kim:hunter2@"+proxy, "JETON_ALLOW_PLAIN_HTTP=true")
 			o := programtest.Finish(t, cmd)
 			o.Expect(t, exit.Failed, "", "through the proxy http://"+proxy+" ("+scheme+"_proxy)")
 			if strings.Contains(o.Stderr, "hunter2") || strings.Contains(o.Stderr, "jeton start") {
