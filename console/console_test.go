@@ -456,7 +456,7 @@ func TestTheConsoleIsSmall(t *testing.T) {
 	size := int64(0)
 	for _, dir := range []string{"pages", "static"} {
 		err := fs.WalkDir(os.DirFS(dir), ".", func(_ string, entry fs.DirEntry, err error) error {
-			if err != nil {
+			if err != nil || entry.IsDir() { // a directory's size depends on the file system
 				return err
 			}
 			info, err := entry.Info()
@@ -467,7 +467,7 @@ func TestTheConsoleIsSmall(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if size > 152<<10 {
+	if size > 150<<10 {
 		t.Errorf("%d bytes", size)
 	}
 }
