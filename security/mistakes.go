@@ -3,21 +3,19 @@ package security
 import (
 	"slices"
 
-	"jeton/fsm"
 	"jeton/internal/resource"
-	"jeton/security/internal/stored"
 )
 
-// refuseNewMistakes returns a *ValidationError if the change introduces a mistake. The stored record may have
+// refuseNewMistakes returns a *ValidationError if the change introduces a mistake. The previous settings may have
 // mistakes from an earlier release. Those block no change, and nothing blocks a change that only narrows access.
-func refuseNewMistakes[S resource.Settings](c *change, state *fsm.State, mistakesOf func(S) []string) error {
+func refuseNewMistakes[S resource.Settings](c *change, previous resource.Settings, mistakesOf func(S) []string) error {
 	const maxNamed = 20
 	mistakes := mistakesOf(c.settings.(S))
 	if len(mistakes) == 0 {
 		return nil
 	}
-	if known, there := stored.Find(state, c.kind, c.name); there {
-		if mistakes = newIn(mistakes, mistakesOf(known.Settings.(S))); len(mistakes) == 0 || c.reduces(known.Settings) {
+	if known, there := previous.(S); there {
+		if mistakes = newIn(mistakes, mistakesOf(known)); len(mistakes) == 0 || c.reduces(known) {
 			return nil
 		}
 	}

@@ -68,13 +68,10 @@ func (s *Service) ScanTokens(ctx context.Context, who Identity) (TokenScan, erro
 	return scan, nil
 }
 
-// keepsDelegation reports whether a token or trust of the account carries a delegation, although the user who issued
-// it is no administrator now. A team can have issued it before the role got its delegation, or under release 0.9.0.
+// keepsDelegation reports whether a token or trust of the account carries a role that manages access, although its
+// issuer is no administrator now. A team can have issued it before the role got its delegation, or under release 0.9.0.
 func (d *directory) keepsDelegation(state *fsm.State, a *fsm.ServiceAccount) bool {
-	delegating := slices.DeleteFunc(slices.Clone(a.Roles), func(name string) bool {
-		role, _ := d.roleNamed(state, name)
-		return account.Roles{role}.Delegate() == nil
-	})
+	delegating := slices.DeleteFunc(slices.Clone(a.Roles), func(name string) bool { return !d.managesAccess(state, name) })
 	if len(delegating) == 0 {
 		return false
 	}

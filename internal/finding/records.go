@@ -27,7 +27,7 @@ func (a *assessment) checkTrusts() {
 	if exposed := a.ExposedTrusts; exposed != nil {
 		a.add(Finding{Code: "trust_open", Severity: Warning, Title: count(len(exposed), "trust admits", "trusts admit") + " others' workloads", Page: "trusts",
 			Cause:  "trusts that admit workloads which others can start: " + SomeOf(exposed),
-			Remedy: "add the missing claims; see", Command: a.Command("jeton trust show", "", exposed[0])})
+			Remedy: "narrow their claims; see", Command: a.Command("jeton trust show", "", exposed[0])})
 	}
 	if a.UnusedTrusts > 0 {
 		a.add(Finding{Code: "trusts_unused", Severity: Warning, Title: "trusts are unused", Page: "trusts?show=unused-90",

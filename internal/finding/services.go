@@ -66,7 +66,7 @@ type Service struct {
 // ServiceOf returns the facts in a service's settings.
 func ServiceOf(name string, settings service.Service) Service {
 	return Service{name, settings.Mode == service.Observe, servicelint.OpenPath(settings) != "", settings.TLS == service.AutoTLS,
-		servicelint.MisleadingRules(settings) != nil, settings.Description, settings.Outage, len(settings.Allow)}
+		servicelint.HasMisleadingRule(settings), settings.Description, settings.Outage, len(settings.Allow)}
 }
 
 // activity is what the calls, the guards and the fleet say about one service.

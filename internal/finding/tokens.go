@@ -133,8 +133,8 @@ func (t Token) String() string { return t.Account + "/" + t.Name }
 func (a *assessment) checkTokens() {
 	if kept := a.Tokens.KeptDelegations; kept != nil {
 		a.add(Finding{Code: "delegation_kept", Severity: Warning, Title: "a team can outlast its delegation", Page: "account?account=" + url.QueryEscape(kept[0]),
-			Cause:  "accounts that have a delegation, and a token or trust that no current administrator issued: " + SomeOf(kept),
-			Remedy: "take that role away, or replace those tokens and trusts as an administrator; see", Command: a.Command("jeton account show", "", kept[0])})
+			Cause:  "accounts that have a delegation or administer security, and have a token or trust that no current administrator issued: " + SomeOf(kept),
+			Remedy: "take that role away, or replace those tokens and trusts as an administrator; see", Command: a.Command("jeton token list", "", kept[0])})
 	}
 	for _, t := range a.Tokens.ExpiredInUse.First {
 		a.add(a.aboutExpired(t))

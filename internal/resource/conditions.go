@@ -14,16 +14,15 @@ import (
 // not count, because the change names the new values.
 func (k *Kind) KeepConditions(before, after Body) (dropped []string, kept Body) {
 	kept = maps.Clone(after)
-	disables := Value[bool](before, "enabled") && string(after["enabled"]) == "false" // nothing may block that
-	switch {
-	case k == RoleMappings && !disables:
+	switch k {
+	case RoleMappings:
 		lost, rules := rolemapping.KeepConditions(before["rules"], after["rules"])
 		for _, condition := range lost {
 			dropped, kept["rules"] = append(dropped, Readable(condition, "")), rules
 		}
-	case k == Trusts:
+	case Trusts:
 		dropped = keepTrustConditions(before, kept)
-	case k == Services:
+	case Services:
 		dropped = keepRuleConditions(before, kept)
 	}
 	slices.Sort(dropped)

@@ -18,7 +18,8 @@ type condition struct {
 var anyName, _ = Parse(json.RawMessage(`{"field":{"username":"*"}}`))
 
 // KeepConditions returns the conditions of before that after drops, and the rules of after with these conditions.
-// A condition whose values change is not dropped. Invalid rules drop nothing, because the node refuses them.
+// A condition whose values change is not dropped, unless it excludes fewer people afterwards.
+// Invalid rules drop nothing, because the node refuses them.
 func KeepConditions(before, after json.RawMessage) (dropped []json.RawMessage, kept json.RawMessage) {
 	was, errBefore := Parse(before)
 	is, errAfter := Parse(after)
@@ -39,7 +40,7 @@ func KeepConditions(before, after json.RawMessage) (dropped []json.RawMessage, k
 		unreplaced[c.shape]--
 	}
 	for _, c := range missing {
-		if unreplaced[c.shape] > 0 {
+		if unreplaced[c.shape] > 0 || c.rule.op == opExcept {
 			dropped, has = append(dropped, c.text), append(has, c)
 		}
 	}

@@ -7,27 +7,38 @@ import (
 	"jeton/security/service"
 )
 
-// maxStarred limits the patterns with a star that are compared, because a team could otherwise keep a node busy
-// with thousands of long paths.
-const maxStarred = 100
+// maxStarred limits the patterns with a star that are compared. Every status examines all services, so that must
+// cost little more than decoding them.
+const maxStarred = 20
 
 // publicPaths indexes the public paths of a service. Its zero value covers nothing.
 type publicPaths struct {
-	literal map[string]bool // each segment ends with a slash
+	literal []string // sorted; each ends with a slash, and none lies below another
 	starred []service.Path
 }
 
-func indexed(texts []string) publicPaths {
-	public := publicPaths{literal: map[string]bool{}}
+func indexed(texts []string) (public publicPaths) {
 	for _, text := range texts {
 		path, _ := service.ParsePath(text) // CheckForm has accepted it
 		if !slices.Contains(path, "*") {
-			public.literal[strings.Join(path, "/")+"/"] = true
+			public.literal = append(public.literal, joined(path))
 		} else if len(public.starred) < maxStarred {
 			public.starred = append(public.starred, path)
 		}
 	}
+	slices.Sort(public.literal)
+	var kept []string
+	for _, path := range public.literal {
+		if len(kept) == 0 || !strings.HasPrefix(path, kept[len(kept)-1]) {
+			kept = append(kept, path)
+		}
+	}
+	public.literal = kept
 	return public
+}
+
+func joined(path service.Path) string {
+	return strings.Join(slices.Concat([]string{""}, path, []string{""}), "/")
 }
 
 // cover reports whether every request below the path is public.
@@ -36,11 +47,7 @@ func (p publicPaths) cover(text string) bool {
 		return false
 	}
 	path, _ := service.ParsePath(text)
-	joined := strings.Join(path, "/") + "/"
-	for i, c := range joined {
-		if c == '/' && p.literal[joined[:i+1]] {
-			return true
-		}
-	}
-	return p.literal["/"] || slices.ContainsFunc(p.starred, func(pattern service.Path) bool { return pattern.Covers(path) })
+	whole := joined(path)
+	i, same := slices.BinarySearch(p.literal, whole) // only the predecessor can be a prefix
+	return same || (i > 0 && strings.HasPrefix(whole, p.literal[i-1])) || slices.ContainsFunc(p.starred, func(pattern service.Path) bool { return pattern.Covers(path) })
 }

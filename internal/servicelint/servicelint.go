@@ -4,6 +4,7 @@ package servicelint
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"net/url"
 	"slices"
@@ -56,7 +57,7 @@ func Mistakes(s service.Service) []string {
 
 func doubts(s service.Service) (found []string) {
 	if open := OpenWarning(s); open != "" {
-		found = append(found, open+"; list only the paths that need none, or choose the mode observe")
+		found = append(found, open+"; list only the paths that need none, or use the mode observe instead of that path")
 	}
 	if u, err := url.Parse(s.URL); err == nil && (u.Hostname() == "0.0.0.0" || u.Hostname() == "::") {
 		found = append(found, "[url] has a listen address, which other machines cannot reach: give the host name or address that callers use")
@@ -64,7 +65,7 @@ func doubts(s service.Service) (found []string) {
 	if s.URL != "" && service.NormalURL(s.URL) == service.NormalURL(s.Upstream) {
 		found = append(found, "[url] is the same as [upstream], so callers would bypass the rules: give the address of the guard or the gateway as [url]")
 	}
-	found = slices.Concat(found, MisleadingRules(s), foreign("[public]", s.Public, spelling.Path))
+	found = append(slices.AppendSeq(found, misleadingRules(s)), foreign("[public]", s.Public, spelling.Path)...)
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
 		r, rule := s.Allow[name], "the rule "+shown(name)
 		found = append(found, slices.Concat(
@@ -74,26 +75,34 @@ func doubts(s service.Service) (found []string) {
 	return found
 }
 
-// MisleadingRules returns the mistakes by which a rule seems to keep out callers who get in.
-func MisleadingRules(s service.Service) (mistakes []string) {
-	var public publicPaths
-	if OpenPath(s) == "" { // which says more
-		public = indexed(s.Public)
+// HasMisleadingRule reports whether a rule seems to keep out callers who get in.
+func HasMisleadingRule(s service.Service) bool {
+	for range misleadingRules(s) {
+		return true
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
-		r := s.Allow[name]
-		if service.DenialName.MatchString(name) {
+	return false
+}
+
+func misleadingRules(s service.Service) iter.Seq[string] {
+	return func(yield func(mistake string) bool) {
+		var public publicPaths
+		if OpenPath(s) == "" { // which says more
+			public = indexed(s.Public)
+		}
+		for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
+			r, isDenial := s.Allow[name], service.DenialName.MatchString(name)
 			for _, caller := range slices.Concat(r.Accounts, r.Roles, r.People) {
-				mistakes = append(mistakes, "the rule "+shown(name)+" admits "+shown(caller)+", whatever its name says: "+spelling.NoNegations+", under a different name")
+				if isDenial && !yield("the rule "+shown(name)+" admits "+shown(caller)+", whatever its name says: "+spelling.NoNegations+", under a different name") {
+					return
+				}
 			}
-		}
-		for _, path := range r.Paths {
-			if public.cover(path) {
-				mistakes = append(mistakes, "the rule "+shown(name)+" does not protect "+shown(path)+", because that path is public: narrow [public], or remove the path from the rule")
+			for _, path := range r.Paths {
+				if public.cover(path) && !yield("the rule "+shown(name)+" does not protect "+shown(path)+", because that path is public: narrow [public], or remove the path from the rule") {
+					return
+				}
 			}
 		}
 	}
-	return mistakes
 }
 
 // adviseOnPeople also recognizes the name of a person, which the key seems to ask for.

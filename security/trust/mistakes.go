@@ -38,11 +38,15 @@ func fullRef(claim string) shape {
 // noBranch is for the platforms that have the branch in [ref].
 var noBranch = shape{"branch", func(string) bool { return false }, "the provider sends no such claim, so use [ref] in its place"}
 
+func oneEvent(claim string) shape {
+	return shape{claim, regexp.MustCompile(`^[a-z_*]+$`).MatchString, "it is one event in lower case, such as push, and a second event needs a second trust"}
+}
+
 // shapes are by the name of the preset.
 var shapes = map[string][]shape{
-	GitHub:  {numericID("repository_id"), numericID("repository_owner_id"), numericID("enterprise_id"), fullRef("ref"), noBranch},
-	Forgejo: {numericID("repository_id"), numericID("repository_owner_id"), fullRef("ref"), noBranch},
-	GitLab: {numericID("project_id"), numericID("namespace_id"), fullRef("ref_path"), noBranch, {
+	GitHub:  {numericID("repository_id"), numericID("repository_owner_id"), numericID("enterprise_id"), fullRef("ref"), oneEvent("event_name"), noBranch},
+	Forgejo: {numericID("repository_id"), numericID("repository_owner_id"), fullRef("ref"), oneEvent("event_name"), noBranch},
+	GitLab: {numericID("project_id"), numericID("namespace_id"), fullRef("ref_path"), oneEvent("pipeline_source"), noBranch, {
 		"ref", func(value string) bool {
 			return !strings.HasPrefix(value, "refs/heads/") && !strings.HasPrefix(value, "refs/tags/")
 		},

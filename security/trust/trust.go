@@ -53,7 +53,7 @@ func (t Trust) Check(name string, issuer Issuer) (faults, warnings []string) {
 	if !ok {
 		return []string{fmt.Sprintf("this trust would admit strangers: none of its claims limits it to one owner's workloads at issuer [%s]; %s", t.Issuer, p.advice)}, nil
 	}
-	warnings = append(t.Mistakes(issuer), id.warnings()...)
+	warnings = slices.Concat(t.Mistakes(issuer), nearMisses(claims), id.warnings())
 	if p.warn != nil {
 		warnings = append(warnings, p.warn(claims)...)
 	}
@@ -62,8 +62,8 @@ func (t Trust) Check(name string, issuer Issuer) (faults, warnings []string) {
 
 // Mistakes returns what no write may introduce into a valid trust. A mistake has the same text in every version of it.
 func (t Trust) Mistakes(issuer Issuer) []string {
-	claims := t.plainClaims()
-	return slices.Concat(t.Exposures(issuer), nearMisses(claims), mistakes(issuer.Platform(), claims))
+	// A near miss is only a warning: it admits nobody, and a claim that really has such a value has no other spelling.
+	return append(t.Exposures(issuer), mistakes(issuer.Platform(), t.plainClaims())...)
 }
 
 // Exposures returns the mistakes by which a trust admits workloads that others control.

@@ -32,7 +32,7 @@ func newServices(n *node) *services {
 		"public":["/healthz"],"allow":{"web":{"accounts":["shop/web"]},"clerks":{"roles":["clerk"]},"unused":{"accounts":["shop/.*"],"methods":["ANY"]},
 		"reports":{"accounts":["billing/*"],"methods":["GET"],"paths":["/orders/*/invoice"]}}}`)
 	n.do(http.MethodPut, "/_jeton/service/shop/legacy", `{"mode":"observe","forward_keys":true}`)
-	n.do(http.MethodPut, "/_jeton/service/shop/open", `{"public":["/anything"]}`)
+	n.do(http.MethodPut, "/_jeton/service/shop/open", `{"public":["/"]}`)
 	n.do(http.MethodPut, "/_jeton/service/shop/deleted", `{"allow":{"web":{"accounts":["shop/web"]}}}`)
 	n.do(http.MethodDelete, "/_jeton/service/shop/deleted", "")
 	return &services{checks: []check{

@@ -194,8 +194,9 @@ func TestOffboardingEndsUnusedStringsAndListsEnrolledTokensApart(t *testing.T) {
 		dir := s.enroll("shop/web/host1 --expires 10m")
 		time.Sleep(6 * time.Minute)
 		s.machine("").Succeeds("jeton token renew --identity "+dir, "renewed")
-		s.ann.Succeeds("jeton account create shop/ci --role shop")
+		s.ann.Succeeds("jeton account create shop/ci")
 		pipeline := commandtest.NewTerminal(s.T, append(s.ann.Env[1:3:3], "JETON_TOKEN="+strings.TrimSpace(s.ann.Succeeds("jeton token create shop/ci/t").Stdout))...)
+		s.admin.Succeeds("jeton account update shop/ci --role shop")
 		pipeline.Succeeds("jeton token create shop/web/indirect --enroll")
 		unused := s.ann.Succeeds("jeton token create shop/web/host2 --enroll").Stdout
 		s.ann.Succeeds("jeton token create shop/web/seen")

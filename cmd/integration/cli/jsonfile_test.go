@@ -28,7 +28,7 @@ func TestEveryCommandThatReadsJSONNamesACommentOrAFence(t *testing.T) {
 		for _, role := range []string{`{"run_as": ["a", /*our user*/ "b"]}`, `{"cluster": ["monitor",], "run_as": ["a", // ours` + "\n" + `"b"]}`} {
 			o.Jeton("apply", "-f", testkit.TempFile(t, `{"roles": {"r": `+role+`}}`)).Expect(t, exit.Failed, "", "has a comment")
 		}
-		o.Must("apply", "-f", testkit.TempFile(t, `{"services": {"shop/z": {"public": [/* # all`+"\n, /*/a/*]}}}"))
+		o.Must("apply", "-f", testkit.TempFile(t, `{"services": {"shop/z": {"public": [/*/b # all`+"\n, /*/a/*]}}}"))
 		o.Jeton("apply", "-f", testkit.TempFile(t, "roles:\n  // ours\n  r: {}\n")).Expect(t, exit.Failed, "", "begins with //")
 	})
 }

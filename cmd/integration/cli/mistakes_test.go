@@ -197,26 +197,19 @@ func TestAUselessInputIsAcceptedWithAWarning(t *testing.T) {
 		o := commandtest.OperatorAt(t, nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}}).Nodes[0])
 		o.Must("account", "create", "shop/old")
 		o.Must("account", "disable", "shop/old")
-		const gateway = "gateway nginx --upstream http://127.0.0.1:8080 --require account=shop/a --require account=shop/b"
 		for _, mistake := range [][2]string{
 			{"token create shop/old/a", "jeton account enable shop/old"},
 			{"token create shop/old/b --enroll", "jeton account enable shop/old"},
 			{"token rotate shop/old/a", "jeton account enable shop/old"},
-			{"service create shop/a --service-url http://0.0.0.0:8080", "listen address"},
-			{"service update shop/a --service-url http://[::]:8080", "listen address"},
 			{"audit --action revoke", "delete_service_token"},
 			{"audit --account shop", "'shop/*'"},
 			{"audit --service orders", "'shop/*'"},
-			{gateway, "separated by commas"},
-			{gateway + " --node http://127.0.0.1:9200", "separated by commas"},
 			{"user create ann --role viewer", "no access to Jeton"},
 			{"account create shop/web --role viewer", "no access to Jeton"},
 			{"role-mapping create admins --username ann --role superuser", "not to the local user"},
-			{"service update shop/a --rule 'web: accounts=shop/web roles=viewer'", "write two rules"},
-			{"service create shop/b --service-url http://127.0.0.1:8080 --upstream http://127.0.0.1:8080", "bypass"},
+			{"service create shop/a --rule 'web: accounts=shop/web roles=viewer'", "write two rules"},
 			{"audit --account shop/old/a", "--token-name"},
 			{"audit --action put_role,put_user", "not a list"},
-			{gateway + " --listen 443", "plain HTTP"},
 			{"role-mapping create staff --group staff --role editor", "no access to Jeton"},
 		} {
 			if got := o.Jeton(typed(mistake[0])...); got.Code != exit.OK || !strings.Contains(got.Stderr, mistake[1]) {

@@ -103,7 +103,7 @@ func (g *team) callers() map[string]caller {
 func (g *team) named(name string) string { return g.namespace + "/" + name }
 
 func (g *team) jwt() string {
-	return g.issuer.Sign(g.issuer.GitHub(audience).With("ref", g.namespace).With("jti", unique()))
+	return g.issuer.Sign(g.issuer.GitHub(audience).With("environment", g.namespace).With("jti", unique()))
 }
 
 // fill uses up the budget with every kind of record.

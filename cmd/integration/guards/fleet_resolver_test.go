@@ -108,7 +108,7 @@ func TestTheGoClientUsesALastKnownAddressOnlyWithTLS(t *testing.T) {
 			} else {
 				node.Start()
 			}
-			c, err := client.New(client.Config{URL: strings.Replace(node.URL, ip, name, 1), CAFile: caFile})
+			c, err := client.New(client.Config{URL: strings.Replace(node.URL, ip, name, 1), CAFile: caFile, AllowPlainHTTP: true})
 			if err != nil {
 				t.Fatal(err)
 			}

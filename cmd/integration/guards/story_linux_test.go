@@ -431,6 +431,9 @@ func TestAGuardReadsPathsAsANodeDoes(t *testing.T) {
 			`{"public":["%s"]}`: nil,
 			`{"allow":{"web":{"accounts":["shop/web"],"paths":["%s"]}}}`: {web},
 		} {
+			if credential == nil && strings.Trim(pattern, "/*") == "" { // nodes refuse to make every path public
+				continue
+			}
 			story.Must(t, c.Nodes[0], http.MethodPut, guardedPath, fmt.Sprintf(record, pattern))
 			g.await("a lease", func(s client.GuardStatus) bool { return s.Lease })
 			for want, targets := range map[bool][]string{true: cases.Covered, false: cases.Others} {

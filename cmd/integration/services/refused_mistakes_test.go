@@ -26,6 +26,10 @@ func TestAServiceThatAdmitsMoreThanItSaysIsRefusedByTheCommandApplyAndTheAPI(t *
 			},
 			{[]string{"--rule", "deny-guests: accounts=guests/*"}, `{"allow": {"deny-guests": {"accounts": ["guests/*"]}}}`, "list only what is allowed"},
 			{[]string{"--service-url", "https://0.0.0.0:8443"}, `{"url": "https://0.0.0.0:8443"}`, "the host name or address that callers use"},
+			{
+				[]string{"--service-url", "http://127.0.0.1:8080", "--upstream", "http://127.0.0.1:8080"},
+				`{"url": "http://127.0.0.1:8080", "upstream": "http://127.0.0.1:8080"}`, "callers would bypass the rules",
+			},
 			{[]string{"--public", "/docs/[id]"}, `{"public": ["/docs/[id]"]}`, "closest spelling is /docs/*"},
 		} {
 			w.Has(w.Do("service create shop/orders", mistake.flags...), exit.Failed, mistake.remedy)
@@ -83,7 +87,6 @@ func TestATrustThatAdmitsOthersWorkloadsIsRefused(t *testing.T) {
 			{"forgejo", "repository_id=42 ref=refs/heads/main", "event_name=* for every event", "repository_id=42 ref=refs/heads/main event_name=*"},
 			{"gitlab", "project_id=42 ref_path=refs/heads/main", "pipeline_source=push", "project_id=42 ref_path=refs/heads/main pipeline_source=push"},
 			{"terraform", "sub=organization:acme*", "your organization's whole name", "sub=organization:acme:*"},
-			{"own", "sub=${MACHINE}", "leftover of a template", "sub=organization:acme*"},
 		} {
 			flags := func(claims string) string {
 				return " shop/ci/" + trust.issuer + " --issuer " + trust.issuer + " --claim " + strings.ReplaceAll(claims, " ", " --claim ")
@@ -92,8 +95,10 @@ func TestATrustThatAdmitsOthersWorkloadsIsRefused(t *testing.T) {
 			w.Succeeds("trust create" + flags(trust.right))
 			w.Exits(exit.Failed, "trust update --yes"+flags(trust.wrong), trust.remedy)
 		}
+		w.Exits(exit.Failed, "trust create shop/ci/two --issuer github --claim repository_id=42 --claim event_name=push,schedule", "a second trust")
 		w.Has(w.Apply("accounts: {shop/job: {trusts: {main: {issuer: github, claims: {repository_id: 42}}}}}"), exit.Failed, "event_name=push")
 
+		w.Succeeds("trust create shop/ci/own --issuer own --claim sub=organization:acme*", "if the issuer has other customers")
 		w.Succeeds("issuer delete terraform --force --yes")
 		w.Exits(exit.Failed, "issuer update own --issuer-url https://app.terraform.io", "first change or delete the trust [shop/ci/own]")
 	})
@@ -114,6 +119,8 @@ func TestAMappingWhoseExceptionMatchesNobodyIsRefusedUnlessItNarrows(t *testing.
 		put(http.StatusOK, "staff", staff)
 		put(http.StatusOK, "staff", mistaken)
 		w.Succeeds("status", "role mappings with warnings: staff")
+		wider := w.Node.Do(http.MethodPut, "/_security/role_mapping/staff", `{"enabled": true, "roles": ["superuser"], "rules": `+staff+`}`)
+		testkit.WantIn(t, wider.Body, "drops the condition", "contractors, interns")
 
 		w.Has(w.Do("role-mapping create sales --role superuser --group", "Sales; EMEA"), exit.Failed, "between slashes")
 		w.Has(w.Do("role-mapping create sales --role superuser --group", "/Sales; EMEA/"), exit.OK)

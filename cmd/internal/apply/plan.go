@@ -129,7 +129,7 @@ func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 		have, exists := existing[id]
 		if accessOf(have.Body).disabled() && accessOf(want.body).Enabled == nil { // it may have been disabled in an incident
 			want.keep(object{"enabled": false})
-			p.warn(want.at, "%s stays disabled, because the file does not set `enabled`", id)
+			p.warn(want.at, "%s stays disabled; to enable it, write `enabled: true`", id)
 		}
 		switch {
 		case !exists:

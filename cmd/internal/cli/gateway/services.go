@@ -52,7 +52,7 @@ func requiredService(ctx context.Context, c *cli.Client, r requirement.Requireme
 func checkPatterns(o gateway.Options) error {
 	for pattern := range strings.SplitSeq(o.Pattern, ",") {
 		pattern = strings.TrimSpace(pattern)
-		if !slices.ContainsFunc(o.Services, func(s gateway.Service) bool { return wildcard.MatchStars(pattern, s.Name) }) {
+		if pattern != "" && !slices.ContainsFunc(o.Services, func(s gateway.Service) bool { return wildcard.MatchStars(pattern, s.Name) }) {
 			return fmt.Errorf("--services %s matches no service that you may see; jeton service list shows them", cli.Visible(pattern))
 		}
 	}
