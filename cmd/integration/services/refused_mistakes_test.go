@@ -120,7 +120,7 @@ func TestAMappingWhoseExceptionMatchesNobodyIsRefusedUnlessItNarrows(t *testing.
 		put(http.StatusOK, "staff", mistaken)
 		w.Succeeds("status", "role mappings with warnings: staff")
 		wider := w.Node.Do(http.MethodPut, "/_security/role_mapping/staff", `{"enabled": true, "roles": ["superuser"], "rules": `+staff+`}`)
-		testkit.WantIn(t, wider.Body, "drops the condition", "contractors, interns")
+		testkit.WantIn(t, wider.Body, "no longer limited by the condition", "contractors, interns")
 
 		w.Has(w.Do("role-mapping create sales --role superuser --group", "Sales; EMEA"), exit.Failed, "between slashes")
 		w.Has(w.Do("role-mapping create sales --role superuser --group", "/Sales; EMEA/"), exit.OK)

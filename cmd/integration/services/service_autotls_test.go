@@ -47,7 +47,7 @@ func TestAGatewayForAServiceWithAutomaticTLSGetsAWarning(t *testing.T) {
 		w := commandtest.NewOperator(t)
 		w.Prints(w.Do("service create shop/orders --service-url https://orders.example --upstream http://127.0.0.1:8080 --tls auto"), exit.OK)
 		const repair = "service update shop/orders --tls="
-		for _, flags := range []string{"--services shop/*", "--require service=shop/orders --upstream http://127.0.0.1:8080"} {
+		for _, flags := range []string{"--services shop/*", "--require service=shop/orders --upstream http://127.0.0.1:8080 --listen 127.0.0.1:8000"} {
 			warnsOnce(t, w, w.Do("gateway caddy "+flags), "shop/orders has tls: auto", repair)
 		}
 		w.Prints(w.Do(repair), exit.OK)

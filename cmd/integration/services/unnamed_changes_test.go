@@ -73,8 +73,8 @@ func TestAnUpdateThatDropsAConditionPrintsTheCommandThatKeepsIt(t *testing.T) {
 		const guests = `{"except":{"field":{"groups":"it's\\"}}}`
 		for _, c := range []struct{ kind, name, created, updated, dropped, complete string }{
 			{"role-mapping", "mfa", "--role superuser --group a --claim amr=mfa", "--group b", "amr", "--group b --claim amr=mfa"},
-			{"role-mapping", "-team", `--role a --group "Ann's team" --username '$x' --claim .a.b=1`, "--claim .a.b=2 --role b --role c", "Ann's team",
-				`--group "Ann's team" --username '$x' --claim .a.b=2 --role b,c`},
+			{"role-mapping", "-team", `--role a --group "Ann's team" --username 'x$' --claim .a.b=1`, "--claim .a.b=2 --role b --role c", "Ann's team",
+				`--group "Ann's team" --username 'x$' --claim .a.b=2 --role b,c`},
 			{"role-mapping", "except", "--role a" + rules(`{"all":[{"field":{"groups":"a"}},`+guests+`]}`), "--group b", "except",
 				rules(`{"all":[` + guests + `,{"field":{"groups":["b"]}}]}`)},
 			{"role-mapping", "off", "--role a --enabled=false --group a --claim amr=mfa", "--group b --enabled", "amr", "--group b --claim amr=mfa --enabled"},
