@@ -110,6 +110,10 @@ func (n *node) start(program string, args ...string) {
 func (n *node) bootstrap(program string) {
 	n.t.Helper()
 	n.start(program, "--bootstrap")
+	n.until("has the user elastic", func() bool { // the first release is ready as soon as it leads
+		status, _ := n.try(elastic, http.MethodGet, whoAmI, "")
+		return status == http.StatusOK
+	})
 	n.until("has recorded its feature level", func() bool { return n.clusterLevel() != 1 })
 }
 
