@@ -162,6 +162,7 @@ func TestWhatCannotWorkIsRefused(t *testing.T) {
 		{"ingress-nginx", func(o *Options) { *o = withServices() }, "retired"},
 		{"apache", func(o *Options) { o.GRPC = true }, "not available for apache"},
 		{"traefik", func(o *Options) { o.TokenHeader = "X-API-Key" }, "not available for traefik"},
+		{"ingress-nginx", func(o *Options) { o.TokenHeader = "X-API-Key" }, "add --token-header Authorization"},
 		{"ingress-nginx", func(o *Options) { o.Preflight = true }, "not available for ingress-nginx"},
 		{"ingress-nginx", func(o *Options) { o.Listen = "8000" }, "not available for ingress-nginx"},
 	} {
@@ -177,6 +178,7 @@ func TestYAMLConfigurationsAreYAML(t *testing.T) {
 	plain, ingress := documentedFor("ingress-nginx"), documented()
 	plain.Nodes, plain.Require = []string{"http://[::1]:9200"}, []string{"account=*"}
 	ingress.Hosts, ingress.Service, ingress.TokenHeader, ingress.GRPC = []string{"API.example"}, "http://shop.prod.svc.cluster.local", "X-API-Key", true
+	ingress.Bearer = true
 	full := documented()
 	full.Hosts, full.Certificate, full.Public, full.Preflight, full.GRPC = []string{"api.example"}, "/api.pem", []string{"/a.b", "/c:"}, true, true
 	services := withServices(service("a/b", "https://a.example", "http://a"), service("a/c", "https://a.example/c", "https://c"), service("a/d", "http://d", "http://a"))
@@ -209,7 +211,7 @@ func TestChangedHeadersMakeIngressNginxReload(t *testing.T) {
 		func(*Options) {},
 		func(o *Options) { o.Require = []string{"account=apps/cron"} },
 		func(o *Options) { o.Require = append(o.Require, "audience=https://shop.example") },
-		func(o *Options) { o.TokenHeader = "X-API-Key" },
+		func(o *Options) { o.TokenHeader, o.Bearer = "X-API-Key", true },
 	} {
 		o := documentedFor("ingress-nginx")
 		change(&o)

@@ -17,7 +17,7 @@ func TestNginxRunsTheConfigMapsForIngressNginx(t *testing.T) {
 	slow(t)
 	need(t, "nginx")
 	s := newSite(t, 1, withTLS)
-	config, err := generator.Generate("ingress-nginx", s.complete(generator.Options{Service: "http://orders.shop.svc:8080", CAFile: "/etc/nginx/jeton-ca.crt", TokenHeader: "X-API-Key"}))
+	config, err := generator.Generate("ingress-nginx", s.complete(generator.Options{Service: "http://orders.shop.svc:8080", CAFile: "/etc/nginx/jeton-ca.crt", TokenHeader: "X-API-Key", Bearer: true}))
 	if err != nil {
 		t.Fatal(err)
 	}
