@@ -11,7 +11,7 @@ import (
 // See guardOverlay.
 func init() {
 	newClientGuard = func(nodes, service string, network http.RoundTripper, clock func() time.Duration, next http.Handler) clientGuard {
-		c, err := client.New(client.Config{URL: nodes, Token: client.Static("guard"), Transport: network})
+		c, err := client.New(client.Config{URL: nodes, Token: client.Static("guard"), Transport: network, AllowPlainHTTP: true})
 		if err != nil {
 			panic(err)
 		}

@@ -36,7 +36,7 @@ func TestEachPlatformsWorkloadPassesUntilItsTrustIsDeleted(t *testing.T) {
 	platforms := map[string]platform{
 		trust.GitHub:     {`{"repository_id":"42","event_name":"push","ref":"refs/heads/main"}`, func(i *testissuer.Issuer) testissuer.Claims { return i.GitHub(audience) }, "repository_id"},
 		trust.Forgejo:    {`{"repository_id":"42","event_name":"push","ref":"refs/heads/main"}`, func(i *testissuer.Issuer) testissuer.Claims { return i.Forgejo(audience) }, "repository_id"},
-		trust.GitLab:     {`{"project_id":"42","pipeline_source":"push","pipeline_source":"push","ref_path":"refs/heads/main"}`, func(i *testissuer.Issuer) testissuer.Claims { return i.GitLab(audience) }, "project_id"},
+		trust.GitLab:     {`{"project_id":"42","pipeline_source":"push","ref_path":"refs/heads/main"}`, func(i *testissuer.Issuer) testissuer.Claims { return i.GitLab(audience) }, "project_id"},
 		trust.Google:     {`{"/google/compute_engine/project_number":"739419398126"}`, func(i *testissuer.Issuer) testissuer.Claims { return i.Google(audience) }, "google"},
 		trust.Kubernetes: {`{"sub":"system:serviceaccount:shop:web"}`, func(i *testissuer.Issuer) testissuer.Claims { return i.Kubernetes(audience, "shop", "web") }, "sub"},
 		trust.SPIFFE:     {`{"sub":"spiffe://example.org/shop"}`, func(i *testissuer.Issuer) testissuer.Claims { return i.SPIFFE(audience, "/shop") }, "sub"},
