@@ -50,7 +50,7 @@ func refuseForIngress(v values) error {
 		return errors.New("--services is not available for ingress-nginx, which is retired: choose gateway-api, or give --require service=NAMESPACE/NAME")
 	case v.Public != "" || v.Preflight:
 		return errors.New("--public and --cors-preflight are not available for ingress-nginx, which would pass on a forged Remote-User where it checks no token")
-	case !v.Bearer && !v.Services:
+	case !v.Bearer:
 		return errors.New("ingress-nginx would pass on a token that a caller repeats in Authorization: add --token-header Authorization, " +
 			"or give --require service=NAMESPACE/NAME for a service with token_header")
 	case v.Listen != address{Port: 80}:
