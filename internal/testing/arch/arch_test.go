@@ -401,7 +401,8 @@ var rules = []rule{
 		ours: []string{"internal/text/bytesize"},
 	},
 	{
-		pkg: "node/internal/kubernetes",
+		pkg:  "node/internal/kubernetes",
+		ours: []string{"security/workload"},
 	},
 	{
 		pkg: "internal/freshness",

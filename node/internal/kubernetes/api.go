@@ -19,6 +19,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"jeton/security/workload"
 )
 
 const (
@@ -118,7 +120,7 @@ func (a *API) url(group string, below ...string) string {
 }
 
 func (a *API) do(ctx context.Context, method, address string, patch []byte) (found object, err error) {
-	token, err := os.ReadFile(filepath.Join(a.dir, "token")) // the kubelet replaces it regularly
+	content, err := os.ReadFile(filepath.Join(a.dir, "token")) // the kubelet replaces it regularly
 	if err != nil {
 		return found, err
 	}
@@ -126,7 +128,8 @@ func (a *API) do(ctx context.Context, method, address string, patch []byte) (fou
 	if err != nil {
 		return found, err
 	}
-	req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+	token := strings.TrimSpace(string(content))
+	req.Header.Set("Authorization", "Bearer "+token)
 	req.Header.Set("Content-Type", "application/merge-patch+json")
 	resp, err := a.http.Do(req)
 	if err != nil {
@@ -138,7 +141,9 @@ func (a *API) do(ctx context.Context, method, address string, patch []byte) (fou
 		err = json.NewDecoder(io.LimitReader(resp.Body, maxResponse)).Decode(&found)
 	case http.StatusNotFound:
 		err = ErrNotFound
-	case http.StatusUnauthorized, http.StatusForbidden:
+	case http.StatusUnauthorized:
+		err = whyUnauthorized(token)
+	case http.StatusForbidden:
 		err = ErrDenied
 	default:
 		err = errors.New(resp.Status)
@@ -147,4 +152,13 @@ func (a *API) do(ctx context.Context, method, address string, patch []byte) (fou
 		return object{}, fmt.Errorf("%s %s: %w", method, req.URL.Path, err)
 	}
 	return found, nil
+}
+
+// whyUnauthorized returns the error for a 401. The refusal of an expired token says nothing about the service account.
+// The kubelet does not renew the token of a terminating pod (https://github.com/kubernetes/kubernetes/issues/116481).
+func whyUnauthorized(token string) error {
+	if jwt, err := workload.ParseAnySize(token); err == nil && !jwt.Expires.IsZero() && time.Now().After(jwt.Expires) {
+		return errors.New("the pod's service account token has expired, and the kubelet has not renewed it")
+	}
+	return ErrDenied
 }

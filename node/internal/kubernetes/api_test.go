@@ -1,14 +1,17 @@
 package kubernetes
 
 import (
+	"encoding/base64"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 )
 
 // serve returns the API of a pod in the namespace shop.
@@ -60,5 +63,35 @@ func TestOnlyADeletedStatefulSetHasNoReplicas(t *testing.T) {
 	}
 	if _, err := api.Replicas(t.Context(), "overloaded"); err == nil || errors.Is(err, ErrDenied) {
 		t.Errorf("from an overloaded server: %v", err)
+	}
+}
+
+// jwt returns a token as the kubelet writes it, apart from its signature.
+func jwt(claims string) string {
+	encode := base64.RawURLEncoding.EncodeToString
+	return encode([]byte(`{"alg":"RS256"}`)) + "." + encode([]byte(claims)) + "." + encode([]byte("signature")) + "\n"
+}
+
+// A denial ends a terminating pod's wait for a majority, and the kubelet does not renew such a pod's token.
+func TestTheRefusalOfAnExpiredTokenIsNoDenial(t *testing.T) {
+	expiringIn := func(d time.Duration) string { return jwt(fmt.Sprintf(`{"exp":%d}`, time.Now().Add(d).Unix())) }
+	for about, c := range map[string]struct {
+		token  string
+		status int
+		denied bool
+	}{
+		"an expired token":                  {expiringIn(-time.Minute), http.StatusUnauthorized, false},
+		"a deleted service account":         {expiringIn(time.Hour), http.StatusUnauthorized, true},
+		"a deleted role, within the leeway": {expiringIn(-time.Second), http.StatusForbidden, true},
+		"a token that never expires":        {jwt(`{}`), http.StatusUnauthorized, true},
+		"a token that is no JWT":            {"secret", http.StatusUnauthorized, true},
+	} {
+		api := serve(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(c.status) })
+		if err := os.WriteFile(filepath.Join(api.dir, "token"), []byte(c.token), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := api.Replicas(t.Context(), "jeton"); err == nil || errors.Is(err, ErrDenied) != c.denied {
+			t.Errorf("%s: %v", about, err)
+		}
 	}
 }
