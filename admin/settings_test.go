@@ -132,6 +132,7 @@ func TestAValueOutsideItsBoundsIsRefusedAndNothingChanges(t *testing.T) {
 		"auth.consistency=strict":                          "[strict] for setting [auth.consistency], must be one of [lease, quorum, available]",
 		"auth.consistency=":                                "[] for setting [auth.consistency], must be one of [lease, quorum, available]",
 		"autopilot.min_quorum=2":                           "[2] for setting [autopilot.min_quorum], must be >= [3]",
+		"autopilot.min_quorum=9999999999":                  "[9999999999] for setting [autopilot.min_quorum], must be <= [1000]",
 		"autopilot.min_quorum=1.5":                         "[1.5] for setting [autopilot.min_quorum], must be a whole number",
 		"autopilot.max_trailing_logs=0":                    "[0] for setting [autopilot.max_trailing_logs], must be >= [1]",
 		"autopilot.max_trailing_logs=1000001":              "[1000001] for setting [autopilot.max_trailing_logs], must be <= [1000000]",

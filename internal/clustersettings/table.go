@@ -293,7 +293,7 @@ func (s row) number(text string) (n int64, shown string, err error) {
 		}
 		return bytes, bytesize.Text(bytes), nil
 	}
-	count, err := strconv.ParseUint(text, 10, 32)
+	count, err := strconv.ParseUint(text, 10, 63)
 	if err != nil {
 		return 0, "", s.refuse(text, "a whole number")
 	}

@@ -97,3 +97,29 @@ func TestSettingsDoNotPrintTheSecret(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestAValueThatIsTooLargeIsToldTheMaximum(t *testing.T) {
+	var hosts []string
+	for i := range maxListed + 1 {
+		hosts = append(hosts, fmt.Sprint("node", i))
+	}
+	secret, list := strings.Repeat("s", 5000), strings.Join(hosts, ",")
+	for _, c := range []struct{ setting, value, says string }{
+		{"cluster.join_secret", secret, "at most 4096 bytes"},
+		{"cluster.initial_master_nodes", list, "at most 100"},
+		{"discovery.seed_hosts", list, "at most 100"},
+		{"http.certificate_names", list, "at most 100"},
+		{"http.idle_timeout", "999999d", "at most 106751d"},
+	} {
+		if _, _, err := load(t, "", []string{c.setting + "=" + c.value}, nil, fakeMachine()); err == nil || !strings.Contains(err.Error(), c.says) {
+			t.Errorf("%s: %v", c.setting, err)
+		}
+	}
+	path := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(path, []byte(secret), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := (Settings{JoinSecretFile: path}).ReadJoinSecret(); err == nil || !strings.Contains(err.Error(), "at most 4096 bytes") {
+		t.Errorf("a secret in a file: %v", err)
+	}
+}

@@ -155,7 +155,7 @@ func durationFormat(field *time.Duration) format {
 		"ms": int64(time.Millisecond), "s": int64(time.Second), "m": int64(time.Minute),
 		"h": int64(time.Hour), "d": 24 * int64(time.Hour),
 	}
-	return into(field, "a whole number above 0 with a unit (ms, s, m, h or d), such as 30s", func(text string) (time.Duration, bool) {
+	return into(field, "a whole number above 0 with a unit (ms, s, m, h or d), such as 30s, and at most 106751d", func(text string) (time.Duration, bool) {
 		n, ok := quantity(text, units, math.MaxInt64)
 		return time.Duration(n), ok
 	})
@@ -232,6 +232,11 @@ func featureLevelFormat(field *int) format {
 // maxListed bounds a list of names or hosts.
 const maxListed = 100
 
+// listAllowed describes the texts that listOf accepts.
+func listAllowed(items string) string {
+	return fmt.Sprintf("a list of %s, each once, and at most %d", items, maxListed)
+}
+
 // listOf splits a comma-separated text, which must not contain duplicates.
 func listOf(text string, one func(string) (string, bool)) ([]string, bool) {
 	var list []string
@@ -246,19 +251,19 @@ func listOf(text string, one func(string) (string, bool)) ([]string, bool) {
 }
 
 func nodeNamesFormat(field *[]string) format {
-	return listFormat(field, "a list of node names, each once", func(text string) ([]string, bool) {
+	return listFormat(field, listAllowed("node names"), func(text string) ([]string, bool) {
 		return listOf(text, func(item string) (string, bool) { return item, nameFormat(new(string)).parse(item) })
 	})
 }
 
 func certificateNamesFormat(field *[]string) format {
-	return listFormat(field, "a list of host names or IP addresses, each once", func(text string) ([]string, bool) {
+	return listFormat(field, listAllowed("host names or IP addresses"), func(text string) ([]string, bool) {
 		return listOf(text, func(item string) (string, bool) { return item, isAddress(item) || hostName.MatchString(item) })
 	})
 }
 
 func seedHostsFormat(field *[]string) format {
-	return listFormat(field, "a list of host or host:port, each once", func(text string) ([]string, bool) {
+	return listFormat(field, listAllowed("host or host:port"), func(text string) ([]string, bool) {
 		return listOf(text, seedHost)
 	})
 }

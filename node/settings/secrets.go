@@ -60,7 +60,7 @@ const (
 	maxJoinSecret = 4 << 10 // bytes
 )
 
-const joinSecretAllowed = "32 characters or more, the same on every node, such as `openssl rand -hex 32` prints"
+const joinSecretAllowed = "32 characters or more and at most 4096 bytes, the same on every node, such as `openssl rand -hex 32` prints"
 
 func parseJoinSecret(text string) (token.Secret, bool) {
 	text = strings.TrimSpace(localfile.Text(text))

@@ -91,6 +91,11 @@ func TestATooShortJoinSecretIsReportedAndKept(t *testing.T) {
 	commandtest.Jeton(t, nil, "", "join-secret", filepath.Join(t.TempDir(), "none", "join_secret")).Expect(t, exit.Failed, "", "does not exist, create it first")
 }
 
+func TestAJoinSecretThatIsTooLongForANodeIsReported(t *testing.T) {
+	path := testkit.TempFile(t, strings.Repeat("s", 5000))
+	commandtest.Jeton(t, nil, "", "join-secret", path).Expect(t, exit.Failed, "", "already exists with 5000 bytes, but a join secret may have at most 4096")
+}
+
 func TestAJoinSecretCanBeInTheCurrentDirectory(t *testing.T) {
 	t.Chdir(t.TempDir())
 	commandtest.Jeton(t, nil, "", "join-secret", "js").Expect(t, exit.OK, "", "")

@@ -14,8 +14,11 @@ import (
 	"jeton/security/token"
 )
 
-// minJoinSecret is the minimum length of cluster.join_secret, in characters.
-const minJoinSecret = 32
+// Bounds of cluster.join_secret.
+const (
+	minJoinSecret = 32      // characters
+	maxJoinSecret = 4 << 10 // bytes
+)
 
 func JoinSecretCommand(p *cli.Program) *cobra.Command {
 	cmd := &cobra.Command{
@@ -76,6 +79,9 @@ func checkJoinSecret(path string, data []byte) error {
 	}
 	if n := utf8.RuneCountInString(strings.TrimSpace(secret)); n < minJoinSecret {
 		return fmt.Errorf("%s already exists with %d characters, but a join secret needs at least %d: add --replace if no cluster uses it", path, n, minJoinSecret)
+	}
+	if n := len(strings.TrimSpace(secret)); n > maxJoinSecret {
+		return fmt.Errorf("%s already exists with %d bytes, but a join secret may have at most %d: check the path, or add --replace", path, n, maxJoinSecret)
 	}
 	return nil
 }
