@@ -162,7 +162,7 @@ const (
 
 // Timing are the protocol's times. The zero value of a field is its default.
 type Timing struct {
-	Heartbeat time.Duration // also the election timeout; default 1 s
+	Heartbeat time.Duration // the unit of the timeouts of elections; default 1 s
 	// Commit is how soon a follower learns of a commit if it waits for nothing: after one to
 	// two of these; default 500 ms.
 	Commit  time.Duration

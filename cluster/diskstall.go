@@ -42,6 +42,7 @@ type diskWatch struct {
 	pause  func(point string)
 	turn   chan struct{} // has room for one: one write at a time, as in the file
 	undone atomic.Pointer[undoneWrite]
+	voting atomic.Bool // Raft waits for a write of its term or vote
 	// refused is when entries could not be stored; nil: the latest ones were.
 	refused atomic.Pointer[refusedEntries]
 	// writtenAt is when entries were last stored, and written reports each time.
@@ -84,6 +85,13 @@ func (d *diskWatch) do(write func() error) error {
 // retries records the error of the write in progress, which is tried again.
 func (d *diskWatch) retries(err error) {
 	d.undone.Store(&undoneWrite{d.undone.Load().since, err})
+}
+
+// doVote runs a write of Raft's term or vote.
+func (d *diskWatch) doVote(write func() error) error {
+	d.voting.Store(true)
+	defer d.voting.Store(false)
+	return d.do(write)
 }
 
 // stalled returns for how long no write has succeeded, or 0 if that is not too long.
@@ -185,12 +193,12 @@ type watchedStable struct {
 
 // Set implements raft.StableStore.
 func (s watchedStable) Set(key, value []byte) error {
-	return s.disk.do(func() error { return s.StableStore.Set(key, value) })
+	return s.disk.doVote(func() error { return s.StableStore.Set(key, value) })
 }
 
 // SetUint64 implements raft.StableStore.
 func (s watchedStable) SetUint64(key []byte, value uint64) error {
-	return s.disk.do(func() error { return s.StableStore.SetUint64(key, value) })
+	return s.disk.doVote(func() error { return s.StableStore.SetUint64(key, value) })
 }
 
 // stallTransport sends nothing by which this node would lead while its disk is stalled, or while it steps down.
@@ -229,6 +237,7 @@ func (c *Cluster) checkDisk() {
 		if !c.disk.slowAndInUse() {
 			_ = c.disk.measure(func() error { return c.store.SetOwner(c.cfg.Self.ID) }) // reportStall logs it
 		}
+		c.fitElectionTimeout()
 		_, _ = c.store.Snapshots.List()
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"jeton/client/sleep"
 )
 
-// Raft alone takes two seconds to replace a leader that has died. Each voter waits for a
+// Raft alone takes three seconds to replace a leader that has died. Each voter waits for a
 // random time before it stands for election, and until then refuses its vote to others. So
 // the voters ask each other. Once a majority has lost the leader, one of them stands for
 // election at once, as if the leader had handed over to it. Raft's votes decide as always.
@@ -28,12 +28,26 @@ const (
 // than what lostLeader waits for.
 func (t Timing) suspectAfter() time.Duration { return t.Heartbeat * 6 / 10 }
 
+// raftTimeout is Raft's own heartbeat and election timeout. It is longer than what lostLeader waits for, because a
+// voter cannot stand early once Raft has made it a candidate.
+func (t Timing) raftTimeout() time.Duration { return t.Heartbeat * 3 / 2 }
+
+// fitElectionTimeout gives a candidate time for its voters' writes, judged by this node's disk. Otherwise, if all
+// disks are slow, each candidate gives up before its votes arrive.
+func (c *Cluster) fitElectionTimeout() {
+	const writes, mostHeartbeats = 6, 5 // twice the three writes of a vote, because disks differ
+	conf := c.raft.ReloadableConfig()
+	conf.ElectionTimeout = max(conf.HeartbeatTimeout, min(writes*c.disk.speed().Best, mostHeartbeats*c.timing.Heartbeat))
+	_ = c.raft.ReloadConfig(conf) // it refuses only a timeout below HeartbeatTimeout
+}
+
 // lostLeader reports whether this node has no leader to follow: its process has ended, or
 // the last contact was a heartbeat and a quarter ago, because a busy machine may delay one. While
 // Raft is busy with a message, or the disk is stalled, the leader's next ones wait, and it only
-// seems unreachable.
+// seems unreachable. While this node stores a vote, a second candidate would spoil that election.
 func (c *Cluster) lostLeader(ctx context.Context) bool {
-	return c.raft.State() != raft.Leader && !c.shim.Busy() && (c.sinceLastContact() > c.timing.Heartbeat*5/4 || c.leaderEnded(ctx))
+	return c.raft.State() != raft.Leader && !c.shim.Busy() && !c.disk.voting.Load() &&
+		(c.sinceLastContact() > c.timing.Heartbeat*5/4 || c.leaderEnded(ctx))
 }
 
 func (c *Cluster) sinceLastContact() time.Duration { return time.Since(c.raft.LastContact()) }
@@ -69,7 +83,14 @@ func (c *Cluster) replaceLeader() {
 	}
 }
 
-func (c *Cluster) mayCampaign() bool { return c.DiskStalled() == 0 && !c.stepDown.underWay() }
+func (c *Cluster) mayCampaign() bool {
+	return c.DiskStalled() == 0 && !c.stepDown.underWay() && !c.awaitsSuccessor()
+}
+
+// refusesPreVote also refuses while this node stores a vote. Raft would grant a pre-vote for the term of that vote.
+func (c *Cluster) refusesPreVote(candidate string) bool {
+	return c.disk.voting.Load() || c.reachability.refusesVote(candidate)
+}
 
 // electionBegun reports whether a candidate has just asked for this node's vote. The result of
 // backing may be older than that, and a second candidate would depose the winner.

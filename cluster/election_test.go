@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -68,6 +69,46 @@ func TestALeaderIsReplacedOnceAMajorityHasLostIt(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Only the follower with the longest log can win, and it cannot stand early once Raft has made it a candidate.
+func TestAFrozenLeaderIsReplacedSoonAlthoughAFollowerLags(t *testing.T) {
+	halfBroken(t, func(tm *team, leader *member) {
+		for round := range 50 {
+			others := tm.others(leader)
+			tm.sever([]*member{leader}, others[round%2:][:1])
+			leader.commit(command{ID: fmt.Sprint("missing at one follower ", round)})
+			tm.split([]*member{leader}, others)
+			frozen := time.Now()
+			others[0].commit(command{ID: fmt.Sprint("after the election ", round)})
+			if took := time.Since(frozen); took > 1600*time.Millisecond {
+				tm.t.Errorf("in round %d, the next write took %s", round, took)
+			}
+			tm.heal()
+			tm.waitEqual()
+			time.Sleep(time.Second)
+			leader = tm.leader()
+		}
+	})
+}
+
+// A vote takes three writes. A second candidate during those would split the votes, or depose the winner.
+func TestALeaderThatEndsIsReplacedInOneElectionAlthoughAllDisksAreSlow(t *testing.T) {
+	halfBroken(t, func(tm *team, leader *member) {
+		for _, m := range tm.members {
+			m.slowDisk(200 * time.Millisecond)
+		}
+		for round := range 5 {
+			term := leader.raft.CurrentTerm()
+			leader.stop()
+			if elections := tm.leader().raft.CurrentTerm() - term; elections != 1 {
+				tm.t.Errorf("round %d took %d elections", round, elections)
+			}
+			leader.restart()
+			time.Sleep(5 * time.Second)
+			leader = tm.leader()
+		}
+	})
 }
 
 func TestAVoterDoesNotStandJustAfterAnotherAskedForItsVote(t *testing.T) {

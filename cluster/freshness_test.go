@@ -37,10 +37,7 @@ func TestALeaderOfAnEarlierTermIsNotConfirmed(t *testing.T) {
 	tm := newTeam(t, 3)
 	old := tm.leader()
 	term := old.raft.CurrentTerm()
-	tm.eventually("another leader", func() bool {
-		_ = old.TransferLeadership(within(t, patience), "") // it may fail on a busy machine
-		return old.raft.CurrentTerm() > term
-	})
+	tm.transfer(old, "")
 	next := tm.leader()
 	servers := old.configuration()
 	if old.confirmer.majority(servers, term) {

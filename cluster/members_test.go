@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,7 +12,7 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-func wantRefusal(t *testing.T, err error, parts ...string) {
+func wantRefusal(t testing.TB, err error, parts ...string) {
 	t.Helper()
 	var refusal *peer.Refusal
 	if !errors.As(err, &refusal) {
@@ -123,13 +122,7 @@ func TestALeaderThatIsRemovedHandsOverFirst(t *testing.T) {
 			t.Parallel()
 			tm := newTeam(t, 3)
 			leader := tm.leader()
-			var err error
-			// On a busy machine, the handover can take longer than Raft allows. The removal is then refused.
-			testkit.Eventually(t, "a handover in time", func() bool {
-				err = pick(tm, leader).Remove(within(t, patience), leader.self.ID)
-				return err == nil || !strings.Contains(err.Error(), "leadership transfer timeout")
-			})
-			if err != nil {
+			if err := pick(tm, leader).Remove(within(t, patience), leader.self.ID); err != nil {
 				t.Fatal(err)
 			}
 			leader.wantRemoved()

@@ -20,7 +20,7 @@ type network struct {
 	at      map[string]string // address → node id
 	cut     map[[2]string]bool
 	changed broadcast
-	delays  sync.Map // id of a sender → linkDelay
+	delays  sync.Map // id of a sender, or a direction → linkDelay
 
 	dial    peer.DialFunc // on the test's network, which cannot be cut
 	pairing sync.Mutex
@@ -165,7 +165,11 @@ func (n *network) carry(from, to net.Conn, closed <-chan struct{}, end func(), d
 	for {
 		size, err := from.Read(buffer)
 		if size > 0 {
-			if delay, impaired := n.delays.Load(directions[0][0]); impaired {
+			delay, impaired := n.delays.Load(directions[0][0])
+			if !impaired {
+				delay, impaired = n.delays.Load(directions[0])
+			}
+			if impaired {
 				select {
 				case <-time.After(delay.(linkDelay)(size)):
 				case <-closed:

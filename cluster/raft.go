@@ -25,8 +25,8 @@ func (c *Cluster) withNames(text string) string { return c.book.WithNames(text) 
 func (c *Cluster) raftConfig(logger *raftstore.Logger) *raft.Config {
 	conf := raft.DefaultConfig()
 	conf.LocalID = raft.ServerID(c.cfg.Self.ID)
-	conf.HeartbeatTimeout = c.timing.Heartbeat
-	conf.ElectionTimeout = c.timing.Heartbeat
+	conf.HeartbeatTimeout = c.timing.raftTimeout()
+	conf.ElectionTimeout = c.timing.raftTimeout()
 	conf.LeaderLeaseTimeout = c.timing.Heartbeat // well above idleGap
 	conf.CommitTimeout = c.timing.Commit
 	conf.SnapshotThreshold = math.MaxUint64 // takeSnapshots decides
@@ -52,6 +52,7 @@ func (c *Cluster) openRaft(transport raftstore.Transport, conf *raft.Config) (er
 		Store:         c.store,
 		Transport:     transport,
 		Dir:           c.cfg.Dir,
+		Heartbeat:     c.timing.Heartbeat,
 		RetryInterval: c.timing.Tick,
 		PieceSize:     c.pieceSize,
 		NewRaft:       c.newRaft,
@@ -60,7 +61,7 @@ func (c *Cluster) openRaft(transport raftstore.Transport, conf *raft.Config) (er
 			Retrying:    c.disk.retries,
 			Installing:  c.cfg.Installing,
 			WaitForDisk: c.waitForDisk,
-			RefusesVote: c.reachability.refusesVote,
+			RefusesVote: c.refusesPreVote,
 			LeadsIn:     c.leadsIn,
 			Applied:     c.index,
 		},

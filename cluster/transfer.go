@@ -7,29 +7,56 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"jeton/client/sleep"
 	"jeton/cluster/peer"
 )
 
-// TransferLeadership hands leadership to the voter, or to the most up-to-date one if id
-// is "". Errors: *Refusal, ErrNoLeader, ErrOutcomeUnknown.
+// Raft reports a transfer as failed when its timer expires, although the successor may still win, and as done when
+// this node stops leading, although the successor may still lose. So only a ready leader shows the outcome.
+
+// catchUpFor is for how many heartbeats a leader waits for a successor that has missed Raft's timer.
+const catchUpFor = 4
+
+// TransferLeadership hands leadership to the voter, or to the most up-to-date one if id is "". It returns nil once the
+// successor is ready to lead. If the successor loses its election, it gets one more chance. Errors: *Refusal,
+// ErrNoLeader, ErrOutcomeUnknown.
 func (c *Cluster) TransferLeadership(ctx context.Context, id string) error {
-	asked := "" // a leader that may have done it
-	return c.onLeader(ctx, func(ctx context.Context, leader string) error {
-		if id == "" && asked != "" && asked != leader {
-			return nil // it has: asking the next leader would move leadership again
+	var asked []string // the leaders that may have handed over
+	try := func(ctx context.Context, leader string) error {
+		done := leader == id || (id == "" && len(asked) > 0 && leader != asked[0])
+		if done || len(asked) == 2 {
+			// Only a ready leader accepts a transfer to itself.
+			if err := c.askLeader(ctx, leader, rpcTransfer, leader, c.transfer); err != nil || done {
+				return err
+			}
+			return c.notHandedOver(leader, "the successor has lost its election")
 		}
-		err := c.askLeader(ctx, leader, rpcTransfer, id, c.transfer)
-		if mayBeDone(err) {
-			asked = leader
+		if err := c.askLeader(ctx, leader, rpcTransfer, id, c.transfer); err != nil && !mayBeDone(err) {
+			return err
 		}
-		return err
+		asked = append(asked, leader)
+		return peer.ErrOutcomeUnknown
+	}
+	var latest error
+	err := c.onLeader(ctx, func(ctx context.Context, leader string) error {
+		latest = try(ctx, leader)
+		return latest
 	})
+	if definite(latest) {
+		return latest // a ready leader has refused, which also settles the earlier attempts
+	}
+	return err
+}
+
+func (c *Cluster) notHandedOver(leader, reason string) error {
+	return &peer.Refusal{Reason: "leadership could not be handed over, and " + c.name(leader) + " leads: " + reason + "; `jeton status` names slow disks and links"}
 }
 
 // transfer runs on the leader. It hands over only to a voter that answers: Raft would
-// wait for an unreachable one, and refuse every write meanwhile.
+// wait for an unreachable one, and refuse every write meanwhile. Its results are those of transferTo.
 func (c *Cluster) transfer(ctx context.Context, id string) error {
-	if _, ok := c.leading(); !ok {
+	r, ok := c.leading()
+	if !ok {
 		return peer.ErrNotLeader
 	}
 	switch {
@@ -44,19 +71,65 @@ func (c *Cluster) transfer(ctx context.Context, id string) error {
 	case c.answering(ctx, []string{id}) == 0:
 		return &peer.Refusal{Reason: "that node does not answer, so it cannot lead; `jeton node list` shows who does"}
 	}
+	return c.transferTo(ctx, r.term, id)
+}
+
+// transferTo returns nil once this node has stopped leading, and a *Refusal if the successor cannot win.
+func (c *Cluster) transferTo(ctx context.Context, term uint64, id string) error {
+	if err := c.transferOnce(ctx, id); errors.Is(err, raft.ErrLeadershipTransferInProgress) || errors.Is(err, raft.ErrNotLeader) {
+		return peer.ErrNotLeader // the next leader is asked
+	}
+	if c.catchesUp(ctx, term, id) {
+		_ = c.transferOnce(ctx, id)
+		c.catchesUp(ctx, term, id) // the entry below would make a candidate lose
+	}
+	for c.leadsIn(term) {
+		// Raft takes no entry during a transfer. A successor that is still a candidate lacks this one, and loses.
+		if await(ctx, c.raft.Barrier(c.timing.Attempt)) == nil && c.leadsIn(term) {
+			return c.notHandedOver(c.cfg.Self.ID, c.name(id)+" has not caught up in time")
+		}
+		if !sleep.For(ctx, c.timing.Tick) && c.leadsIn(term) {
+			return peer.ErrOutcomeUnknown
+		}
+	}
+	return nil
+}
+
+// transferOnce returns Raft's opinion of one attempt. Raft refuses all writes during the attempt.
+func (c *Cluster) transferOnce(ctx context.Context, id string) error {
+	c.transferred.Store(&handOver{term: c.raft.CurrentTerm(), since: c.cfg.Clock().Boot})
 	// Raft's call to a successor that has died since would hold up every write.
 	c.wire.failFast(true)
 	defer c.wire.failFast(false)
 	waiting, cancel := c.untilStalled() // Raft does not answer before the disk does
 	defer cancel()
-	err := await(waiting, c.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(id)))
-	if errors.Is(err, raft.ErrLeadershipTransferInProgress) || errors.Is(err, raft.ErrNotLeader) {
-		return peer.ErrNotLeader // the next leader is asked
+	defer context.AfterFunc(ctx, cancel)()
+	return await(waiting, c.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(id)))
+}
+
+// catchesUp waits until the successor has all present entries and takes the next message, so is no candidate. It
+// returns false at once if the successor does not answer, or this node has stopped leading. A second transfer to a
+// node that takes no entries would block all writes, and could hit the defect that stuck describes.
+func (c *Cluster) catchesUp(ctx context.Context, term uint64, id string) bool {
+	ctx, cancel := context.WithTimeout(ctx, catchUpFor*c.timing.Heartbeat)
+	defer cancel()
+	for index := c.raft.LastIndex(); c.leadsIn(term); sleep.For(ctx, c.timing.Tick) {
+		s, err := c.statusOf(ctx, id)
+		if err != nil || ctx.Err() != nil {
+			return false
+		}
+		if s.Term == term && s.LastIndex >= index && !s.Occupied {
+			return true
+		}
 	}
-	if err != nil {
-		return &peer.Refusal{Reason: "leadership could not be handed over: " + err.Error() + "; is the other node up to date? `jeton node list` shows it"}
-	}
-	return nil
+	return false
+}
+
+// awaitsSuccessor reports whether this node has just handed over, and has no entry of a later leader yet. Its own
+// campaign would depose a successor with a slow disk.
+func (c *Cluster) awaitsSuccessor() bool {
+	latest := c.transferred.Load()
+	return latest != nil && c.shim.NewestTerm() <= latest.term && c.cfg.Clock().Boot-latest.since < withheldFor*c.timing.Heartbeat
 }
 
 // HandOver makes another voter the leader if this node leads and another can take over:
@@ -90,7 +163,7 @@ func (c *Cluster) stuck(term uint64, err error) {
 	}
 }
 
-// handOver is since when Raft has refused to write because of a hand-over.
+// handOver is the term of a hand-over, and since when it is known to be in progress.
 type handOver struct {
 	term  uint64
 	since time.Duration

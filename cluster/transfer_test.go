@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"errors"
-	"strings"
 	"testing"
 	"time"
 
@@ -72,16 +71,11 @@ func (m *member) handOverHangs(to *member) bool {
 	return errors.Is(transfer(), raft.ErrLeadershipTransferInProgress)
 }
 
-// transfer asks again if the next leader has missed the one election timeout that Raft gives it.
 func (tm *team) transfer(at *member, to string) {
 	tm.t.Helper()
-	tm.eventually("a hand-over", func() bool {
-		err := at.TransferLeadership(within(tm.t, patience), to)
-		if err != nil && !strings.Contains(err.Error(), "could not be handed over") {
-			tm.t.Fatal(err)
-		}
-		return err == nil
-	})
+	if err := at.TransferLeadership(within(tm.t, patience), to); err != nil {
+		tm.t.Fatal(err)
+	}
 }
 
 func TestLeadershipGoesToTheNamedNode(t *testing.T) {
@@ -117,12 +111,9 @@ func TestHandOverMakesAnotherNodeTheLeader(t *testing.T) {
 	t.Parallel()
 	tm := newTeam(t, 3)
 	leader := tm.leader()
-	tm.eventually("another leader", func() bool {
-		if leader.Leads() {
-			leader.HandOver(t.Context()) // it may fail on a busy machine
-		}
-		return !leader.Leads() && leader.leaderID() != ""
-	})
+	if leader.HandOver(t.Context()); leader.Leads() {
+		t.Error("the node still leads")
+	}
 	leader.stop()
 	tm.leader().commit(command{ID: "without a gap"})
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -48,13 +47,11 @@ func TestFaultsDamagedNodesRepairThemselves(t *testing.T) {
 		must(t, stopped.start())
 	})
 	c.mustMakeLeader(leader)
-	beforeElection := s.failures()
 	c.mustRepairItself(leader, "the leader, whose log was cut short", func() { must(t, os.Truncate(leader.raftLog(), 2*int64(os.Getpagesize()))) })
 
 	s.waitOps(len(s.recorder.Ops()) + 200)
 	s.stop()
-	s.allowUnknownWrites(2 * clients)                 // one for each client, at each node that was running
-	s.allowUndecidedChecks(beforeElection, 2*clients) // each takes two seconds
+	s.allowUnknownWrites(2 * clients) // one for each client, at each node that was running
 	s.report()
 	conclude(t, s.traffic)
 }
@@ -71,29 +68,6 @@ func (s *steady) allowUnknownWrites(most int) {
 	}
 	if s.c.t.Logf("the outcome of %d writes was unknown", unknown); unknown > most {
 		s.c.t.Errorf("at most %d writes can have been under way", most)
-	}
-}
-
-func (s *steady) failures() map[string]int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return maps.Clone(s.failed)
-}
-
-// allowUndecidedChecks excuses the authentications that have got 503 at every attempt, except those in earlier. A
-// damaged leader keeps its port open, so only a timeout shows that it is lost. Sometimes only Raft's own election
-// replaces that leader, and takes longer than a client's attempts: see docs/internals/decisions.md#lost-leaders.
-func (s *steady) allowUndecidedChecks(earlier map[string]int, most int) {
-	s.c.t.Helper()
-	undecided := 0
-	for _, want := range []history.Outcome{history.OK, history.Refused} {
-		if what := failureOf(history.Op{Kind: history.Authenticate}, history.CannotKnow, want); earlier[what] == 0 {
-			undecided += s.failed[what]
-			delete(s.failed, what)
-		}
-	}
-	if s.c.t.Logf("%d authentications were undecided during the election", undecided); undecided > most {
-		s.c.t.Errorf("an election explains at most %d", most)
 	}
 }
 

@@ -37,11 +37,16 @@ func measureFailover(c *cluster, bearer string) error {
 	for _, fault := range []struct {
 		name   string
 		signal syscall.Signal
+		lag    bool
 		aim    float64 // seconds
-	}{{"kill -9 of the leader", syscall.SIGKILL, 0.3}, {"kill -STOP of the leader", syscall.SIGSTOP, 1.5}} {
+	}{
+		{"kill -9 of the leader", syscall.SIGKILL, false, 0.3},
+		{"kill -STOP of the leader", syscall.SIGSTOP, false, 1.5},
+		{"kill -STOP, and a follower lags", syscall.SIGSTOP, true, 1.6},
+	} {
 		o := new(outage)
 		for range *kills {
-			if err := o.loseLeader(c, bearer, fault.signal); err != nil {
+			if err := o.loseLeader(c, bearer, fault.signal, fault.lag); err != nil {
 				return fmt.Errorf("%s: %w", fault.name, err)
 			}
 		}
@@ -54,8 +59,8 @@ func measureFailover(c *cluster, bearer string) error {
 	return nil
 }
 
-// loseLeader sends the leader the signal, and restarts it afterwards.
-func (o *outage) loseLeader(c *cluster, bearer string, signal syscall.Signal) error {
+// loseLeader sends the leader the signal, and restarts it afterwards. With lag, one follower lacks the leader's last entries.
+func (o *outage) loseLeader(c *cluster, bearer string, signal syscall.Signal, lag bool) error {
 	leader, _, err := c.roles()
 	if err != nil {
 		return err
@@ -68,10 +73,14 @@ func (o *outage) loseLeader(c *cluster, bearer string, signal syscall.Signal) er
 		working.Go(func() { o.authenticate(p, bearer, end) })
 	}
 	time.Sleep(warmUp)
+	if lag {
+		if err := c.leaveBehind(others[0], leader); err != nil {
+			return err
+		}
+	}
 	lost := time.Now()
-	_ = leader.cmd.Process.Signal(signal)
-	// Wait until it has ended or stopped, so that it cannot create one more token.
-	_ = unix.Waitid(unix.P_PID, leader.cmd.Process.Pid, new(unix.Siginfo), unix.WEXITED|unix.WSTOPPED|unix.WNOWAIT, nil)
+	leader.halt(signal) // so that it cannot create one more token
+	_ = others[0].cmd.Process.Signal(syscall.SIGCONT)
 	created := make(chan time.Duration, len(others))
 	for _, p := range others {
 		working.Go(func() {
@@ -95,6 +104,24 @@ func (o *outage) loseLeader(c *cluster, bearer string, signal syscall.Signal) er
 	}
 	_, err = c.do(http.MethodGet, others[0].url+untilGreen, "")
 	return err
+}
+
+// halt sends the signal, and waits until the process has ended or stopped.
+func (p *process) halt(signal syscall.Signal) {
+	_ = p.cmd.Process.Signal(signal)
+	_ = unix.Waitid(unix.P_PID, p.cmd.Process.Pid, new(unix.Siginfo), unix.WEXITED|unix.WSTOPPED|unix.WNOWAIT, nil)
+}
+
+// leaveBehind stops the follower, and creates tokens. The first reaches the follower's socket, and the leader holds
+// back the others until the follower responds.
+func (c *cluster) leaveBehind(follower, leader *process) error {
+	follower.halt(syscall.SIGSTOP)
+	for range 3 {
+		if _, err := c.do(http.MethodPost, leader.url+strings.TrimSuffix(tokenPath, "/"), ""); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // authenticate presents the token at a node until the end, and records failures and gaps.

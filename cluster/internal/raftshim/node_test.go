@@ -128,7 +128,7 @@ func (n *testNode) config(store *raftstore.Store, transport raftstore.Transport)
 	fatal := func(err error) { n.halted <- err }
 	return Config{
 		Raft: conf, FSM: raftstore.NewFSM(n.state, fatal), Store: store, Transport: transport,
-		Dir: n.dir, RetryInterval: heartbeat, PieceSize: MaxPiece, NewRaft: n.newRaft,
+		Dir: n.dir, Heartbeat: heartbeat, RetryInterval: heartbeat, PieceSize: MaxPiece, NewRaft: n.newRaft,
 		Node: Node{
 			Fatal:       fatal,
 			Retrying:    func(error) { n.retried.Add(1) },

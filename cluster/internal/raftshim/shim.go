@@ -18,6 +18,7 @@ type Config struct {
 	Transport raftstore.Transport // must not pipeline, nor handle heartbeats itself: both bypass the wrappers
 
 	Dir           string        // of Store, for error messages
+	Heartbeat     time.Duration // how long a candidate that does not hear from a leader refuses votes for its sake
 	RetryInterval time.Duration // between two attempts of a write that must succeed
 	PieceSize     int           // usually MaxPiece
 	NewRaft       NewRaftFunc   // usually raft.NewRaft
@@ -100,7 +101,7 @@ func Open(ctx context.Context, cfg Config) (*Shim, error) {
 		inbox:       in,
 		waitForDisk: cfg.Node.WaitForDisk,
 		follower:    follower,
-		voter:       &voter{raft: r, heartbeat: cfg.Raft.HeartbeatTimeout, refuses: cfg.Node.RefusesVote},
+		voter:       &voter{raft: r, heartbeat: cfg.Heartbeat, refuses: cfg.Node.RefusesVote},
 		receiver:    receiver,
 		commits:     commits,
 	}, nil
