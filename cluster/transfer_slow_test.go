@@ -152,7 +152,9 @@ func TestACandidateWaitsForTheVotesOfSlowDisks(t *testing.T) {
 		}
 		term := leader.raft.CurrentTerm()
 		_ = leader.transferOnce(tm.t.Context(), first.self.ID)
-		tm.eventually("a leader", func() bool { return slices.ContainsFunc(tm.members, func(m *member) bool { return m.Leads() && m.raft.CurrentTerm() > term }) })
+		tm.eventually("a leader", func() bool {
+			return slices.ContainsFunc(tm.members, func(m *member) bool { return m.Leads() && m.raft.CurrentTerm() > term })
+		})
 		if elections := first.raft.CurrentTerm() - term; !first.Leads() || elections != 1 {
 			tm.t.Errorf("%s leads after %d elections", first.name(first.leaderID()), elections)
 		}

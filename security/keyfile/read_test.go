@@ -132,8 +132,8 @@ func TestOnlyRowsWithAKeyCountTowardsTheSizeOfAFile(t *testing.T) {
 		"empty rows":          "\n" + strings.Repeat(strings.Repeat(",", MinLength)+"\n", maxEntries),
 		"the lines of a cell": strings.Repeat("\nshop/api,old,"+key+",\""+strings.Repeat("see https://example.com\n", maxEntries/50)+"\"", 51),
 	} {
-		if f := Read(withColumn("note", "")+filler, []string{"note"}); f.Errors != nil || len(f.Rows) != 1 {
-			t.Errorf("%s: %d rows, %v", about, len(f.Rows), f.Errors)
+		if err := CheckSize([]byte(withColumn("note", "") + filler)); err != nil {
+			t.Errorf("%s: %v", about, err)
 		}
 	}
 }

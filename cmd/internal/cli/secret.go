@@ -54,7 +54,7 @@ func (p *Program) ReadStdin(what string, limit int) ([]byte, error) {
 		defer close(noted)
 		p.Notef("waiting for %s on stdin; if you paste it, end with Enter and Ctrl-D (on Windows, Ctrl-Z and Enter)", what)
 	})
-	data, err := localfile.ReadAll(io.LimitReader(p.Stdin, int64(limit)+1), limit)
+	data, err := io.ReadAll(io.LimitReader(p.Stdin, int64(limit)+1))
 	if !notice.Stop() {
 		<-noted
 	}

@@ -70,30 +70,16 @@ func checkEncoding(line string) error {
 	return nil
 }
 
-// withLineFeeds makes only one copy, because a file of keys may have 64 MiB.
-func withLineFeeds(data []byte) string {
-	var text strings.Builder
-	text.Grow(len(data))
-	for {
-		line, rest, found := bytes.Cut(data, []byte("\r"))
-		text.Write(line)
-		if !found {
-			return text.String()
-		}
-		text.WriteByte('\n')
-		data = bytes.TrimPrefix(rest, []byte("\n"))
-	}
+func withLineFeeds(text string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
 }
 
 // toUTF8 decodes data as its byte order mark says, and removes the mark. It keeps bytes that are
-// not valid UTF-8, because a bad byte in a comment need not spoil a whole file. It copies only UTF-16.
-func toUTF8(data []byte) []byte {
-	text := bytes.TrimPrefix(data, []byte(byteOrderMark))
-	if bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff")) {
-		text, _, _ = transform.Bytes(unicode.BOMOverride(transform.Nop), data) // replaces invalid UTF-16, and never fails
-	}
-	if bytes.HasSuffix(data, []byte(ctrlZ)) { // after UTF-16, that one byte is half a character
+// not valid UTF-8, because a bad byte in a comment need not spoil a whole file.
+func toUTF8(data []byte) string {
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), data) // replaces invalid UTF-16, and never fails
+	if bytes.HasSuffix(data, []byte(ctrlZ)) {                               // after UTF-16, that one byte is half a character
 		text = bytes.TrimSuffix(text, []byte(replacement))
 	}
-	return bytes.TrimSuffix(text, []byte(ctrlZ))
+	return strings.TrimSuffix(string(text), ctrlZ)
 }

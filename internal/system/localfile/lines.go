@@ -35,7 +35,7 @@ type Line struct {
 }
 
 // NewLines returns the lines of a file's content.
-func NewLines(data []byte) Lines { return Lines{text: string(toUTF8(data))} }
+func NewLines(data []byte) Lines { return Lines{text: toUTF8(data)} }
 
 // WithNames is for files whose values are names, separated by commas. A name for which
 // isName is true is not cut off at a comment, so that a user may be called "build #2".

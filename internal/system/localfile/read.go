@@ -1,7 +1,6 @@
 package localfile
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -36,14 +35,10 @@ func ReadUpTo(path string, limit int) ([]byte, error) {
 	}
 	defer func() { _ = f.Close() }()
 	tooLarge := fmt.Errorf("%s is larger than the %d bytes allowed", path, limit)
-	expected := int64(limit) // a pipe has no size
-	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
-		expected = info.Size()
-	}
-	if expected > int64(limit) {
+	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() && info.Size() > int64(limit) {
 		return nil, tooLarge
 	}
-	data, err := ReadAll(io.LimitReader(f, int64(limit)+1), int(expected))
+	data, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
 	if err != nil {
 		return nil, err
 	}
@@ -51,14 +46,6 @@ func ReadUpTo(path string, limit int) ([]byte, error) {
 		return nil, tooLarge
 	}
 	return data, nil
-}
-
-// ReadAll is io.ReadAll for about the expected number of bytes, and needs half its memory. Expecting
-// too much is cheap, because the system provides a page only when it is written.
-func ReadAll(r io.Reader, expected int) ([]byte, error) {
-	buffer := bytes.NewBuffer(make([]byte, 0, expected+1+bytes.MinRead))
-	_, err := buffer.ReadFrom(r)
-	return buffer.Bytes(), err
 }
 
 // ReadPEM reads a file of certificates or keys, and cleans it as PEM does.

@@ -25,7 +25,7 @@ func Secret(data []byte) (string, error) {
 	if _, err := DecodeLeniently(data); err != nil {
 		return "", err
 	}
-	return strings.TrimRight(string(toUTF8(data)), "\r\n"), nil // with its inner line ends unchanged
+	return strings.TrimRight(toUTF8(data), "\r\n"), nil // with its inner line ends unchanged
 }
 
 // Doubt describes a part of a secret that its owner probably does not see and would not
