@@ -10,19 +10,26 @@ import (
 
 	"jeton/client/sleep"
 	"jeton/cluster/peer"
+	"jeton/cluster/raftstore"
 	"jeton/fsm"
 	"jeton/internal/integrity"
 )
 
-// restart is what a node remembers after it has stored a leader's snapshot, but could not install it. A start
-// installs the snapshot, so the node needs no repair. Runs that pause alternate with runs that try to start, until a
+// restart is what a node remembers while it needs a start, but no repair: it has stored a leader's snapshot that it
+// could not install, or it resumes after a fault. Runs that pause alternate with runs that try to start, until a
 // start succeeds. A run that pauses answers /livez. It has no state, and does not fail for lack of a disk.
 type restart struct {
 	id          *identity
 	certificate *tls.Certificate
 	trusted     *trust
 	pause       time.Duration
-	pausing     bool // whether the next run pauses
+	pausing     bool    // whether the next run pauses
+	resumes     *repair // nil unless the node resumes from this plan
+}
+
+// newRestart returns a restart whose next run tries to start.
+func (n *Node) newRestart(resumes *repair) *restart {
+	return &restart{id: n.id, certificate: n.certs.certificate(), trusted: n.certs.trusted.Load(), pause: recheckMin, resumes: resumes}
 }
 
 // errPausing ends the startup of a run that pauses.
@@ -43,11 +50,12 @@ func (s *supervisor) beginRestart(n *Node) error {
 	if n.id.Phase == phaseRemoved {
 		return n.id.errRemoved()
 	}
-	s.restart = &restart{id: n.id, certificate: n.certs.certificate(), trusted: n.certs.trusted.Load(), pause: recheckMin, pausing: true}
+	s.restart = n.newRestart(nil)
+	s.restart.pausing = true
 	return nil
 }
 
-const restartingReason = "this node is starting again, because it could not install a snapshot; nothing was changed; use another node"
+const restartingReason = "this node is starting again from its files; nothing was changed; use another node"
 
 // pausing reports whether the run that is starting only pauses.
 func (s *supervisor) pausing() bool { return s.restart != nil && s.restart.pausing }
@@ -69,6 +77,23 @@ func (s *supervisor) continueRestart(ctx context.Context, n *Node, cause error) 
 	r.pausing = !r.pausing
 	n.giveWay()
 	return err
+}
+
+// finishRestart follows a start that has succeeded. Only that shows that a fault has passed, because a recheck
+// only reads.
+func (s *supervisor) finishRestart(n *Node) {
+	if r := s.restart; r != nil && r.resumes != nil {
+		n.log.Warn("the fault has passed: this node's files are intact, and it resumes under its id"+r.resumes.caveat(), "fault", r.resumes.Damage)
+	}
+	s.restart = nil
+}
+
+// checkPromises keeps a node from resuming with an older copy, which may have replaced its files during a pause.
+func (n *Node) checkPromises() error {
+	if r := n.supervisor.restart; r != nil && r.resumes != nil {
+		return raftstore.Recheck(n.id.path(raftDir), n.id.ID, r.resumes.Promises)
+	}
+	return nil
 }
 
 // checkDirectory fails unless path.data is still this node's. A start would take a volume that is away for a fresh

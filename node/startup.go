@@ -144,6 +144,9 @@ func (n *Node) rejoin(_ context.Context, peers net.Listener) error {
 	} else if !there {
 		return &lostData{Damage: errMissingLog(n.id)}
 	}
+	if err := n.checkPromises(); err != nil {
+		return asLostData(err)
+	}
 	// The start that made this node a member may have been killed before it deleted these.
 	if err := errors.Join(n.id.drop(bootstrapFile), n.id.drop(joinFile), n.id.drop(ballotFile)); err != nil {
 		return err

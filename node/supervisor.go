@@ -27,7 +27,7 @@ type supervisor struct {
 	transport string // the address that a run has bound, which matters if transport.port is 0
 	rescue    rescue
 	resumed   *repair  // the latest plan from which the node has resumed, or nil
-	restart   *restart // nil unless the node starts again after a failed installation
+	restart   *restart // nil unless the node starts again after a failed installation, or is resuming
 
 	cancel  context.CancelFunc // ends watch
 	watched chan struct{}      // closed when watch has returned
@@ -72,18 +72,18 @@ func (s *supervisor) start(ctx context.Context) (*Node, error) {
 		n.ctx, n.cancel = context.WithCancel(context.Background())
 		err := n.start(ctx)
 		if err == nil {
-			s.restart = nil
+			s.finishRestart(n)
 			return n, nil
 		}
 		switch found, damaged := errors.AsType[*lostData](err); {
 		case damaged:
 			s.restart = nil
 			err = n.abandon(found)
-		case s.restart != nil && n.mayStartLater(err):
-			err = s.continueRestart(ctx, n, err)
 		case errors.Is(err, errWaitEnded):
 			n.giveWay()
 			err = nil
+		case s.restart != nil && n.mayStartLater(err):
+			err = s.continueRestart(ctx, n, err)
 		case s.rescue.unsaved() && ctx.Err() == nil && !errors.Is(err, errSuperseded):
 			n.log.Error("this damaged node cannot ask for its repair, and its state is only in memory; trying again", "error", err)
 			sleep.For(ctx, joinRetryMax)

@@ -205,6 +205,7 @@ func (w *waiter) conclude(answer repairAnswer) error {
 	switch {
 	case !refused:
 		plan.Joined = &answer.joined
+		w.n.supervisor.restart = nil // a start that tried to resume may have found the plan on its disk again
 		if err := integrity.WriteJSON(id.path(repairFile), plan); err != nil {
 			return err
 		}
@@ -218,7 +219,7 @@ func (w *waiter) conclude(answer repairAnswer) error {
 	return plan.errRefused(refusal.Reason)
 }
 
-// recheck reports whether the fault has passed. The next run then continues under the node's old id.
+// recheck reports whether the files are intact. The next runs then try to start under the node's old id.
 func (w *waiter) recheck(ctx context.Context) bool {
 	w.persistAndLock(ctx)
 	w.plan.Backoff = min(max(2*w.plan.Backoff, recheckMin), recheckMax)
@@ -231,7 +232,7 @@ func (w *waiter) recheck(ctx context.Context) bool {
 	if w.recheckErr != nil {
 		return false
 	}
-	w.n.log.Warn("the fault has passed: this node's files are intact, and it resumes under its id"+w.plan.caveat(), "fault", w.plan.Damage)
+	w.n.supervisor.restart = w.n.newRestart(w.plan)
 	w.n.supervisor.resumed, w.plan = w.plan, nil
 	return true
 }

@@ -6,11 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -142,6 +144,8 @@ func (c *cluster) mustHaveNoFalseAlarm() {
 func TestFaultsTheLeadersDiskTurnsReadOnly(t *testing.T) {
 	c, p, _, _ := withOwnDisk(t)
 	c.mustMakeLeader(p)
+	// This leaves free pages in the log, so that the traffic cannot outgrow the mapping, as the next story does.
+	c.mustStoreLargeRole(p)
 	tr := startCalmTraffic(c)
 	tr.mustAcknowledge(5)
 
@@ -149,17 +153,12 @@ func TestFaultsTheLeadersDiskTurnsReadOnly(t *testing.T) {
 	p.mount(t, "remount,abort")
 	c.mustReplaceLeader(p) // so the node has been sent a new term
 	tr.mustAcknowledge(5)
-	// If the log has just outgrown its mapping, the node must open the log again, and then ends as the start below does.
-	const unmapped = "it cannot be mapped into memory"
-	testkit.Eventually(t, "the node to notice", func() bool { return logged(p, unmapped)+logged(p, "the disk takes no writes") > 0 })
-	if logged(p, unmapped) == 0 {
-		c.mustSayThatItsDiskHangs(p)
-		_ = p.terminate(t.Context()) // it may report that it could not close its files
-	}
-	p.mustHaveEnded(c)
+	c.mustSayThatItsDiskHangs(p)
 	if logged(p, "read-only file system") == 0 {
 		t.Error("its log does not name the cause")
 	}
+	_ = p.terminate(t.Context()) // it may report that it could not close its files
+	p.mustHaveEnded(c)
 
 	p.mountAgain(t, "loop,ro")
 	must(t, p.start())
@@ -174,6 +173,81 @@ func TestFaultsTheLeadersDiskTurnsReadOnly(t *testing.T) {
 
 	p.mountAgain(t, "loop")
 	conclude(t, tr)
+}
+
+// A node that cannot map its growing log must open its files again. It keeps trying until its disk is back.
+func TestFaultsTheLogOutgrowsItsMappingOnAReadOnlyDisk(t *testing.T) {
+	const passed, keepsTrying = "the fault has passed", "cannot start again yet"
+	c, p, id := withUnmappedLog(t)
+	tr := startCalmTraffic(c)
+	tr.mustAcknowledge(5)
+	c.eventually(p.name+" tries to start three times", func(context.Context) error {
+		if closed(p.exited) {
+			t.Fatalf("it has ended with %v, and has logged %q %d times", p.cmd.ProcessState, passed, logged(p, passed))
+		}
+		if attempts := logged(p, keepsTrying); attempts < 3 {
+			return fmt.Errorf("it has tried %d times", attempts)
+		}
+		return nil
+	})
+	if a := (request{node: p, path: "/livez"}).send(t.Context()); a.status != http.StatusOK {
+		t.Errorf("/livez: %d %s %v", a.status, a.body, a.err)
+	}
+	c.mustReportAsUnhealthy(p)
+	if logged(p, passed) > 0 || logged(p, "read-only file system") == 0 {
+		t.Error("its log does not say that the disk is still read-only")
+	}
+
+	// Only a new mount makes an aborted ext4 writable, so the node must keep no file open during its pauses.
+	c.eventually("the disk is unmounted", func(context.Context) error { return syscall.Unmount(p.dataDir(), 0) })
+	p.mount(t, "loop")
+	c.waitGreen(p)
+	if now, err := c.voterID(t.Context(), p); now != id || logged(p, passed) != 1 {
+		t.Errorf("it votes as %q (%v) instead of %q, and has logged %q %d times", now, err, id, passed, logged(p, passed))
+	}
+	conclude(t, tr)
+}
+
+// withUnmappedLog returns a cluster, a node that has failed to map its log on a read-only disk, and that node's id.
+// Only the first entry that the disk refuses can do that, and the cluster writes small entries by itself. If one of
+// those comes first, withUnmappedLog begins again.
+func withUnmappedLog(t *testing.T) (c *cluster, p *process, id string) {
+	t.Helper()
+	for range 10 {
+		c, p, _, _ = withOwnDisk(t)
+		leader := c.others(p)[0]
+		c.mustMakeLeader(leader)
+		c.waitGreen(p)
+		c.eventually(p.name+" votes", func(ctx context.Context) (err error) {
+			id, err = c.voterID(ctx, p)
+			return err
+		})
+		p.damaged = true
+		p.mount(t, "remount,abort")
+		c.mustStoreLargeRole(leader)
+		testkit.Eventually(t, "a write to fail", func() bool { return logged(p, "failed to append to logs")+logged(p, "the disk takes no writes") > 0 })
+		if logged(p, "it cannot be mapped into memory") > 0 {
+			return c, p, id
+		}
+		t.Log("a small entry came first")
+		for _, node := range c.all() {
+			node.kill()
+		}
+	}
+	t.Fatal("the large role has never outgrown the mapping")
+	return nil, nil, ""
+}
+
+// mustStoreLargeRole writes an entry that is larger than the whole log of a new cluster.
+func (c *cluster) mustStoreLargeRole(at *process) {
+	c.t.Helper()
+	role := map[string]any{"metadata": map[string]string{"text": strings.Repeat("x", 900_000)}}
+	c.eventually("a large role is stored", func(ctx context.Context) error {
+		if a := (request{node: at, method: http.MethodPut, path: "/_security/role/large", body: role}).send(ctx); a.status != http.StatusOK {
+			return fmt.Errorf("%d %s %v", a.status, a.body, a.err)
+		}
+		return nil
+	})
 }
 
 // mount mounts the disk of ownDisk.
