@@ -128,15 +128,7 @@ func (t *traffic) conclude() verdict {
 	c.repair()
 	t.stop()
 	c.waitWhole()
-	deadline := time.Now().Add(patience)
-	for _, p := range c.members() {
-		for _, account := range accounts {
-			t.mustKnow(p, deadline, func() history.Outcome { return t.list("last", p, account) })
-		}
-		for _, one := range t.recent.all() {
-			t.mustKnow(p, deadline, func() history.Outcome { return t.authenticate("last", p, one) })
-		}
-	}
+	t.mustDecideEverywhere()
 	v := t.checkAll()
 	for i, text := range v.violations {
 		if i == 10 {
@@ -146,17 +138,4 @@ func (t *traffic) conclude() verdict {
 		c.t.Error(text)
 	}
 	return v
-}
-
-// mustKnow asks until a healthy node accepts or refuses. On a busy machine, a node that was ready can lose its
-// leader again. Every answer enters the history, which is checked after a failure too.
-func (t *traffic) mustKnow(at *process, deadline time.Time, ask func() history.Outcome) {
-	for o := ask(); o != history.OK && o != history.Refused; o = ask() {
-		if time.Now().After(deadline) {
-			t.c.t.Errorf("nothing is broken, but %s answers: %s", at.name, o)
-			return
-		}
-		t.c.t.Logf("%s answers: %s; asking again", at.name, o)
-		pause(t.c.t.Context(), time.Second)
-	}
 }
