@@ -33,7 +33,7 @@ func (m Machine) Memory() Memory {
 func measureMemory(root fs.FS) Memory {
 	m := Memory{Limit: meminfo(root, "MemTotal:"), High: Unlimited}
 	for g := range cgroups(root) {
-		m.Limit, m.High = min(m.Limit, g.limit(g.hard)), min(m.High, g.limit(memoryHigh))
+		m.Limit, m.High = min(m.Limit, g.hardLimit()), min(m.High, g.limit(memoryHigh))
 	}
 	return m
 }
@@ -44,7 +44,7 @@ func FreeMemory() int64 { return freeMemory(os.DirFS("/")) }
 func freeMemory(root fs.FS) int64 {
 	least := meminfo(root, "MemAvailable:")
 	for g := range cgroups(root) {
-		if limit := min(g.limit(g.hard), g.limit(memoryHigh)); limit < Unlimited {
+		if limit := min(g.hardLimit(), g.limit(memoryHigh)); limit < Unlimited {
 			least = min(least, limit-g.inUse())
 		}
 	}
@@ -120,6 +120,15 @@ func (g cgroup) limit(file string) int64 {
 		return Unlimited
 	}
 	return min(limit, Unlimited)
+}
+
+// hardLimit includes, in version 1, the limits of the ancestors that a container cannot see.
+func (g cgroup) hardLimit() int64 {
+	limit := g.limit(g.hard)
+	if inherited, ok := field(read(g.root, path.Join(g.dir, "memory.stat")), "hierarchical_memory_limit"); ok {
+		return min(limit, inherited)
+	}
+	return limit
 }
 
 func (g cgroup) inUse() (sum int64) {

@@ -28,6 +28,11 @@ func TestTheTightestLimitOfTheSystemCounts(t *testing.T) {
 			"proc/meminfo": meminfo, "proc/self/cgroup": "5:cpu,cpuacct:/docker/1\n4:memory:/docker/1\n",
 			"sys/fs/cgroup/memory/memory.limit_in_bytes": "5000\n", "sys/fs/cgroup/memory/memory.stat": "rss 1\ntotal_rss 2000\n",
 		}, 3000, Memory{5000, Unlimited}},
+		"cgroup v1 with the limit at a parent that the container cannot see": {map[string]string{
+			"proc/meminfo": meminfo, "proc/self/cgroup": "4:memory:/ecs/task/1\n",
+			"sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n",
+			"sys/fs/cgroup/memory/memory.stat":           "hierarchical_memory_limit 5000\nhierarchical_memsw_limit 9000\ntotal_rss 2000\n",
+		}, 3000, Memory{5000, Unlimited}},
 		"cgroup v1 without a limit": {map[string]string{
 			"proc/meminfo": meminfo, "proc/self/cgroup": "4:memory:/\n", "sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n",
 		}, 8000 << 10, Memory{9000 << 10, Unlimited}},
