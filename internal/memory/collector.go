@@ -1,7 +1,6 @@
 package memory
 
 import (
-	"math"
 	"runtime/debug"
 	"sync/atomic"
 
@@ -14,6 +13,8 @@ var (
 	ballast atomic.Pointer[[]byte]
 	// following is set if this package chooses Go's memory limit.
 	following atomic.Bool
+	// given is what Go's memory limit was before that.
+	given atomic.Int64
 )
 
 // FitsBallast reports whether a ballast of that size would take at most a quarter of Go's memory limit.
@@ -28,13 +29,17 @@ func KeepBallast(bytes int) {
 
 func dropBallast() { ballast.Store(nil) }
 
-// FollowLimit makes each Watch.Measure set Go's memory limit to four fifths of the system's limit.
-func FollowLimit() { following.Store(true) }
+// FollowLimit makes each Watch.Measure set Go's memory limit to four fifths of the system's limit, or to GOMEMLIMIT
+// if that is less.
+func FollowLimit() {
+	given.Store(Configured())
+	following.Store(true)
+}
 
 // Configured returns the limit that GOMEMLIMIT or an embedding program has set, or else math.MaxInt64.
 func Configured() int64 {
 	if following.Load() {
-		return math.MaxInt64
+		return given.Load()
 	}
 	return debug.SetMemoryLimit(-1)
 }
@@ -45,7 +50,7 @@ func softLimitOf(limit int64) int64 { return limit / 5 * 4 }
 // follow leaves Go's limit alone while the system's limit is unknown, because a lack of file descriptors can hide that limit.
 func follow(system machine.Memory) {
 	if following.Load() && system.Limit < machine.Unlimited {
-		debug.SetMemoryLimit(softLimitOf(system.Limit))
+		debug.SetMemoryLimit(min(given.Load(), softLimitOf(system.Limit)))
 	}
 	if zeros := ballast.Load(); zeros != nil && !FitsBallast(len(*zeros)) {
 		dropBallast()

@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"fmt"
 	"math"
 	"runtime/debug"
 	"strings"
@@ -20,10 +21,11 @@ func startWatch(t *testing.T, system *machine.Memory, goMemLimit int64) *Watch {
 		debug.SetMemoryLimit(limit)
 		debug.SetGCPercent(percent)
 	})
-	if goMemLimit == 0 {
-		FollowLimit()
-	} else {
+	if goMemLimit != 0 {
 		debug.SetMemoryLimit(goMemLimit)
+	}
+	if goMemLimit != math.MaxInt64 { // GOMEMLIMIT=off
+		FollowLimit()
 	}
 	return &Watch{Node: "node1", Refuses: true, EntrySize: 256 << 10, Machine: machine.Machine{MeasureMemory: func() machine.Memory { return *system }}}
 }
@@ -76,12 +78,26 @@ func TestGosLimitFollowsAResizeButDoesNotLimitConnections(t *testing.T) {
 	}
 }
 
+func TestGosLimitIsTheLesserOfGOMEMLIMITAndFourFifths(t *testing.T) {
+	system := &machine.Memory{High: none}
+	w := startWatch(t, system, 819*mib)
+	for _, step := range []struct{ limit, want int64 }{{1024 * mib, 819 * mib}, {250 * mib, 200 * mib}, {2048 * mib, 819 * mib}} {
+		system.Limit = step.limit
+		w.Measure(0)
+		if got := debug.SetMemoryLimit(-1); got != step.want || Configured() != 819*mib {
+			t.Errorf("under a limit of %d, Go's is %d, want %d; connections follow %d", step.limit, got, step.want, Configured())
+		}
+	}
+}
+
 func TestAGivenGOMEMLIMITStays(t *testing.T) {
 	for _, given := range []int64{300 * mib, math.MaxInt64} {
-		startWatch(t, &machine.Memory{Limit: 1000 * mib, High: none}, given).Measure(0)
-		if got := debug.SetMemoryLimit(-1); got != given || Configured() != given {
-			t.Errorf("Go's limit is %d, and connections follow %d, want %d", got, Configured(), given)
-		}
+		t.Run(fmt.Sprint(given), func(t *testing.T) {
+			startWatch(t, &machine.Memory{Limit: 1000 * mib, High: none}, given).Measure(0)
+			if got := debug.SetMemoryLimit(-1); got != given || Configured() != given {
+				t.Errorf("Go's limit is %d, and connections follow %d, want %d", got, Configured(), given)
+			}
+		})
 	}
 }
 

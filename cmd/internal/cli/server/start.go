@@ -66,7 +66,7 @@ the file that ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 				return err
 			}
 			p.TuneCollector(nodeCollector)
-			if p.OwnsProcess && p.Getenv("GOMEMLIMIT") == "" {
+			if p.OwnsProcess && p.Getenv("GOMEMLIMIT") != "off" {
 				memory.FollowLimit()
 			}
 			return runNode(cmd.Context(), options)
