@@ -121,6 +121,8 @@ type Status struct {
 	Occupied bool `json:"occupied,omitempty"`
 	// Fault is what the node has found wrong with its file descriptors or its replication.
 	Fault problem.Problem `json:"fault,omitzero"`
+	// MemoryLimit is in bytes; 0 is unknown.
+	MemoryLimit int64 `json:"memory_limit,omitempty"`
 }
 
 // status answers a member that asks for this node's status. A leader adds its overview.
@@ -143,7 +145,7 @@ func (s Status) compareLog(other Status) int {
 
 func (c *Cluster) ownStatus() Status {
 	s := Status{Index: c.index(), Term: c.raft.CurrentTerm(), LastIndex: c.raft.LastIndex(), LastTerm: c.lastLogTerm(), LastContact: -1, Uncallable: c.reachability.leaderUncallable().Milliseconds(), DiskStalled: c.DiskStalled().Milliseconds(), Level: c.cfg.Level}
-	s.Closing = c.ctx.Err() != nil
+	s.Closing, s.MemoryLimit = c.ctx.Err() != nil, c.memoryLimit.Load()
 	s.Disk, s.Lateness, s.Fault = c.disk.speed(), c.lateness(), c.faults.problem()
 	s.Occupied = c.shim.Busy() || c.shim.SnapshotArrivedWithin(stalledAfter*c.timing.Heartbeat)
 	switch heard := c.raft.LastContact(); {

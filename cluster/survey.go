@@ -247,6 +247,9 @@ func (s *survey) overview(state *autopilot.State) peer.Overview {
 		}
 		if r, ok := s.latest(id); ok {
 			health.Behind = r.behind && r.DiskStalled == 0 // a member with a stalled disk does not catch up
+			health.MemoryLimit = r.MemoryLimit
+		} else if held := s.c.overview.Load(); held != nil {
+			health.MemoryLimit = held.Members[id].MemoryLimit
 		}
 		o.Members[id] = health
 	}

@@ -33,7 +33,7 @@ func amountOf[T keyed](record T) int64 {
 	case tally:
 		return r.bytes
 	case *User:
-		return int64(r.size())
+		return int64(r.Size())
 	case *Role:
 		return int64(recordOverhead + len(r.Name) + Fields{JSON: r.Descriptor}.bytes())
 	case *ApplicationPrivilege:
@@ -48,8 +48,8 @@ func amountOf[T keyed](record T) int64 {
 	return 0
 }
 
-// size counts the metadata twice, because a restore needs that much for a large record.
-func (u *User) size() int {
+// Size is the user's part of State.Size. It counts the metadata twice, because a restore needs that much for a large record.
+func (u *User) Size() int {
 	size := recordOverhead + len(u.Name) + listBytes(u.Roles, stringOverhead) + 2*len(u.Metadata) + u.Writers.bytes()
 	for _, text := range []*string{u.FullName, u.Email} {
 		if text != nil {

@@ -13,7 +13,6 @@ import (
 	"jeton/internal/errcode"
 	"jeton/internal/resource"
 	"jeton/security"
-	"jeton/security/account"
 )
 
 func (s *server) config(ctx context.Context, r *request) (answer, error) {
@@ -117,11 +116,7 @@ func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
 func rehearse(ctx context.Context, rehearsal *security.Rehearsal, c response.Record) security.Verdict {
 	switch kind, deletes := resource.Find(string(c.Kind)), c.Body == nil; {
 	case c.Kind == response.RoleRecord && !deletes:
-		v := rehearsal.PutRole(c.Name)
-		if v.Err == nil { // only now, because parsing can be expensive
-			_, v.Err = account.ParseDescriptor(account.NewWork(ctx), c.Body)
-		}
-		return v
+		return rehearsal.PutRole(ctx, c.Name, c.Body)
 	case kind != nil && !deletes:
 		body, err := decodeRecord(kind, c.Body)
 		if err != nil {

@@ -2,14 +2,13 @@ package node
 
 import (
 	"fmt"
-	"io/fs"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"jeton/admin/backup"
+	"jeton/cluster/raftstore"
 	"jeton/fsm"
 	"jeton/internal/memory"
 	"jeton/internal/problem"
@@ -19,26 +18,24 @@ import (
 // memoryInterval is short, so that the node soon follows a resize of its container.
 const memoryInterval = 2 * time.Second
 
-// openMemory judges by the size of the newest snapshot. Loading that snapshot may get the node killed, so the log must name
+// openMemory judges by the size of the stored data. Loading that data may get the node killed, so the log must name
 // the cause first.
 func (n *Node) openMemory() {
-	n.memory = &memory.Watch{Node: n.Name(), Machine: n.opts.Machine, Refuses: n.opts.RefuseGrowth, EntrySize: backup.MaxSize / fsm.MaxStagedChunks}
-	if warning := n.memory.Measure(n.snapshotSize()).StartWarning(); warning != "" {
+	n.memory = &memory.Watch{
+		Node: n.Name(), Machine: n.opts.Machine, Refuses: n.opts.RefuseGrowth, EntrySize: backup.MaxSize / fsm.MaxStagedChunks,
+		SmallestVoter: n.smallestVoter,
+	}
+	snapshot, log := raftstore.LoadSize(n.id.path(raftDir))
+	if warning := n.memory.Measure(snapshot).StartWarning(log); warning != "" {
 		n.log.Warn(warning)
 	}
 }
 
-// snapshotSize returns the size of the newest snapshot, or 0. The start reports files that cannot be read.
-func (n *Node) snapshotSize() (bytes int64) {
-	dir := os.DirFS(n.id.path(raftDir))
-	files, _ := fs.Glob(dir, "snapshots/*[0-9]/state.bin") // the name of an unfinished snapshot ends with .tmp
-	var newest time.Time
-	for _, file := range files {
-		if info, err := fs.Stat(dir, file); err == nil && info.ModTime().After(newest) {
-			newest, bytes = info.ModTime(), info.Size()
-		}
+func (n *Node) smallestVoter() (name string, limit int64) {
+	if c := n.adapter.cluster.Load(); c != nil {
+		return c.SmallestVoter()
 	}
-	return bytes
+	return "", 0
 }
 
 // watchMemory follows the limits, and logs each change of the warning.
@@ -51,6 +48,7 @@ func (n *Node) watchMemory() {
 		}
 		state := n.state.Current()
 		r := n.memory.Measure(state.Size())
+		n.cluster.SetMemoryLimit(n.memory.Enforced())
 		switch code := r.Warning("").Code; code {
 		case logged:
 		case "":
@@ -108,6 +106,6 @@ func memoryNumbers() []nodeNumber {
 		{name: "jeton_state_size_bytes", help: "The estimated memory for the replicated state.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.memory.Size) }},
 		{name: "jeton_memory_limit_bytes", help: "The least of the machine's memory and the cgroups' hard limits. Missing while it is unknown.", kind: gauge, always: true, fromMemory: true, of: func(r reading) float64 { return float64(r.memory.Limit) }},
 		{name: "jeton_memory_low", help: "1 while the state may be too large for this node to install a snapshot, or for a restore, else 0.", kind: gauge, always: true, of: func(r reading) float64 { return oneIf(r.memory.Low() || r.memory.Size > largeState) }},
-		{name: "jeton_memory_full", help: "1 while this node refuses new records because its memory is nearly full, else 0.", kind: gauge, always: true, of: func(r reading) float64 { return oneIf(r.memory.Full()) }},
+		{name: "jeton_memory_full", help: "1 while this node refuses new records because its or a voter's memory is nearly full, else 0.", kind: gauge, always: true, of: func(r reading) float64 { return oneIf(r.memory.Strictest().Full()) }},
 	}
 }

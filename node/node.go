@@ -77,8 +77,8 @@ type Options struct {
 	DefaultIssuer string
 	// AuditRoom is how many audit events may be queued; 0 is the default.
 	AuditRoom int
-	// RefuseGrowth makes the node refuse new records once the state takes two thirds of the process's memory limit.
-	// Without it, the node only warns. `jeton start` sets it.
+	// RefuseGrowth makes the node refuse new records once the state takes two thirds of the process's memory limit,
+	// or of a smaller voter's. Without it, the node only warns. `jeton start` sets it.
 	RefuseGrowth bool
 	// Machine is what the node runs on. Only tests set it.
 	Machine machine.Machine
@@ -406,6 +406,7 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 	if err != nil {
 		return err
 	}
+	n.cluster.SetMemoryLimit(n.memory.Enforced())
 	n.recordLeases()
 	n.adapter.cluster.Store(n.cluster)
 	close(n.adapter.opened)

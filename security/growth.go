@@ -13,11 +13,14 @@ import (
 	"jeton/security/internal/stored"
 )
 
-// checkGrowth returns a *memory.Error if the state is too large for this node, and the command would enlarge it without
-// taking access away. Like logSpace, it lists what it refuses, so that no new kind of login or revocation is refused by mistake.
+// checkGrowth returns a *memory.Error if the state is too large for this node or a voter, and the command would enlarge it
+// without taking access away. Like logSpace, it lists what it refuses, so that no new kind of login or revocation is refused by mistake.
 func checkGrowth(watch *memory.Watch, before *fsm.State, c fsm.Command, change budget.Change) error {
-	reading := watch.Read(before.Size())
-	if !reading.Full() || !canWait(before, c) {
+	if !canWait(before, c) {
+		return nil
+	}
+	reading := watch.Read(before.Size()).Strictest()
+	if !reading.Full() {
 		return nil
 	}
 	after, _ := before.Try(c)
@@ -34,15 +37,31 @@ func checkGrowth(watch *memory.Watch, before *fsm.State, c fsm.Command, change b
 
 func canWait(state *fsm.State, c fsm.Command) bool {
 	switch c := c.(type) {
-	case *fsm.CreateServiceToken, *fsm.ImportServiceTokens, *fsm.PutServiceAccount, *fsm.PutTrust, *fsm.PutRole:
+	case *fsm.CreateServiceToken, *fsm.ImportServiceTokens, *fsm.PutServiceAccount, *fsm.PutTrust, *fsm.PutRole,
+		*fsm.PutRecord, *fsm.PutIssuer, *fsm.PutApplicationPrivilege:
 		return true
-	case *fsm.PutRecord:
-		return c.Record.Kind == fsm.ServiceKind
+	case *fsm.PutUser:
+		return enlargesLargeUser(state, c.User)
 	case *fsm.RotateServiceToken: // a token's first enrollment string is larger than the token
 		_, enrolled := state.EnrollmentString(c.Account, c.Name)
 		return c.Enrollment != nil && !enrolled
 	}
 	return false
+}
+
+// smallUser is the size up to which a user always passes, in bytes, so that an administrator can be added in an emergency.
+const smallUser = 4 << 10
+
+func enlargesLargeUser(state *fsm.State, user fsm.User) bool {
+	if user.Size() <= smallUser {
+		return false
+	}
+	known, exists := state.User(user.Name)
+	if !exists {
+		return true
+	}
+	user.Writers = known.Writers // a new password may add a writer, and must pass
+	return user.Size() > known.Size()
 }
 
 // reducesAccess judges the states and not the request, because only a team's request has been judged before.
@@ -58,12 +77,32 @@ func reducesAccess(before, after *fsm.State, c fsm.Command) bool {
 	case *fsm.PutTrust:
 		return narrowed(resource.Trusts, append(resource.Accounts.Split(c.Trust.Account), c.Trust.Name))
 	case *fsm.PutRecord:
-		return narrowed(resource.Services, resource.Services.Split(c.Record.Name))
+		kind := resource.Find(c.Record.Kind)
+		return narrowed(kind, kind.Split(c.Record.Name))
 	case *fsm.PutRole:
 		previous, existed := before.Role(c.Role.Name)
 		return existed && mayNarrowRole(previous, &c.Role)
+	case *fsm.PutUser:
+		previous, existed := before.User(c.User.Name)
+		return existed && ((c.User.Disabled && !previous.Disabled) || !reduction.Within(previous.Roles, c.User.Roles))
+	case *fsm.PutApplicationPrivilege:
+		previous, existed := before.ApplicationPrivilege(c.Privilege.Application, c.Privilege.Name)
+		return existed && !reduction.Within(previous.Actions, c.Privilege.Actions)
+	case *fsm.PutIssuer:
+		previous, existed := before.Issuer(c.Issuer.Name)
+		next, _ := after.Issuer(c.Issuer.Name)
+		return existed && mayNarrowIssuer(previous, next)
 	}
 	return false
+}
+
+// mayNarrowIssuer reports whether an issuer gets a new id, which revokes its logins, or loses a key. Fetching keys must
+// keep working, so their CA can be replaced too.
+func mayNarrowIssuer(previous, next *fsm.Issuer) bool {
+	return next.ID != previous.ID || next.CA != previous.CA || slices.ContainsFunc(previous.Keys, func(key fsm.IssuerKey) bool {
+		_, kept := next.Key(key.Thumbprint)
+		return !kept
+	})
 }
 
 // mayNarrowRole reports whether a role loses or changes any of its entries. It does not compare patterns, so it errs on

@@ -87,6 +87,8 @@ type MemberHealth struct {
 	Behind bool `json:"behind,omitempty"`
 	// Problem says why the member is damaged or not Healthy, if the leader knows.
 	Problem problem.Problem `json:"problem,omitzero"`
+	// MemoryLimit is from the member's latest answer to any leader, in bytes; 0 is unknown.
+	MemoryLimit int64 `json:"memory_limit,omitempty"`
 }
 
 // Damaged reports whether the member has asked for its repair, and has not been repaired.

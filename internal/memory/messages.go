@@ -27,7 +27,7 @@ func (r Reading) Warning(largest string) problem.Problem {
 	}
 	kind, effect := problem.MemoryLow, "installing a snapshot may stall or kill "+r.watch.Node+", and a backup may not fit an equal node"
 	if r.Full() {
-		kind, effect = problem.MemoryFull, r.watch.Node+" refuses new tokens, imports, accounts, trusts, services and roles"
+		kind, effect = problem.MemoryFull, r.watch.Node+" refuses new tokens and other records, as does every node while "+r.watch.Node+" is a voter"
 	}
 	name, limit := r.tightest()
 	cause := fmt.Sprintf("the cluster's state takes %s of the %s of %s at %s, so %s", bytesize.Rounded(r.Size), bytesize.Rounded(limit), name, r.watch.Node, effect)
@@ -37,12 +37,13 @@ func (r Reading) Warning(largest string) problem.Problem {
 	return kind.At(r.watch.Node, cause, r.remedy()+", or delete what is no longer needed")
 }
 
-// StartWarning returns what to log before a node loads a snapshot of the reading's size, or "". A node that cannot start
-// cannot delete anything either, so its only remedy is more memory.
-func (r Reading) StartWarning() string {
-	if r.Known() && r.Size > softLimitOf(r.Limit) {
-		return fmt.Sprintf("this node may hang or be killed while it loads its snapshot of %s into %s of memory; %s",
-			bytesize.Rounded(r.Size), bytesize.Rounded(r.Limit), r.remedy())
+// StartWarning returns what to log before a node loads a snapshot of the reading's size and replays that many bytes of
+// its log, or "". A node that cannot start cannot delete anything either, so its only remedy is more memory. The milder
+// warning ignores the log, because most entries may only replace records.
+func (r Reading) StartWarning(log int64) string {
+	if all := (Reading{r.Size + log, r.limits, r.watch}); all.Known() && all.Size > softLimitOf(r.Limit) {
+		return fmt.Sprintf("this node may hang or be killed while it loads its snapshot and log of %s into %s of memory; %s",
+			bytesize.Rounded(all.Size), bytesize.Rounded(r.Limit), all.remedy())
 	}
 	if r.Low() {
 		return "judging by the snapshot that this node is about to load, " + r.Warning("").String()

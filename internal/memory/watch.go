@@ -16,6 +16,8 @@ type Watch struct {
 	Refuses bool // otherwise the node only warns
 	// EntrySize is the usual size of a restore's log entries, in bytes.
 	EntrySize int64
+	// SmallestVoter returns the other voter whose Enforced limit is least, or 0. It may be nil.
+	SmallestVoter func() (name string, limit int64)
 
 	limits atomic.Pointer[limits]
 }
@@ -52,11 +54,33 @@ func (w *Watch) Read(size int64) Reading {
 	return Reading{size, *w.limits.Load(), w}
 }
 
+// Enforced returns the limit by which this node refuses growth, or 0 if there is none.
+func (w *Watch) Enforced() int64 {
+	if r := w.Read(0); r.Known() && w.Refuses {
+		return r.Limit
+	}
+	return 0
+}
+
 // Reading compares a state with a node's limits. The zero value knows no limit.
 type Reading struct {
 	Size int64 // of the state, in bytes
 	limits
 	watch *Watch
+}
+
+// Strictest returns the reading that decides about growth: that of the smallest voter, unless this node is as small. Every
+// voter must store what any node accepts.
+func (r Reading) Strictest() Reading {
+	if r.watch == nil || r.watch.SmallestVoter == nil {
+		return r
+	}
+	name, limit := r.watch.SmallestVoter()
+	if limit == 0 || limit >= r.Limit {
+		return r
+	}
+	const unknown = machine.Unlimited
+	return Reading{r.Size, limits{machine.Memory{Limit: limit, High: unknown}, unknown, unknown}, &Watch{Node: name, Refuses: r.watch.Refuses}}
 }
 
 // Known reports whether the system's limit is known.

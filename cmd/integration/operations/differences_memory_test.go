@@ -50,6 +50,15 @@ func (c *crowded) refuses(method, path, body string, caller nodetest.Option) {
 	wantRefusal(c.t, c.n, method, path, body, caller, "cluster_block_exception", "the memory of node0 is nearly full", "give node0 at least 256mb of memory")
 }
 
+// awaitRefusals waits until the running nodes refuse new records, or until they accept them.
+func (c *crowded) awaitRefusals(want bool) {
+	c.t.Helper()
+	full := map[bool]float64{true: 1}[want]
+	for _, n := range c.Running() {
+		c.measures(n, "jeton_memory_full", full, full)
+	}
+}
+
 func (c *crowded) admin() nodetest.Option { return story.As("elastic", c.Password) }
 
 func TestANodeWarnsThenRefusesUntilAnAccountIsDeleted(t *testing.T) {
@@ -75,13 +84,69 @@ func TestANodeWarnsThenRefusesUntilAnAccountIsDeleted(t *testing.T) {
 		c.logs(c.n, "so node0 refuses new tokens")
 		c.measures(c.n, "jeton_memory_full", 1, 1)
 		c.measures(other, "jeton_memory_low", 0, 0)
-		story.Must(t, other, http.MethodPost, shopTokens+"second", "") // each node decides for itself
 
 		c.command(c.n, "", "account", "delete", "bulk/keys", "--force")
 		story.Must(t, c.n, http.MethodPost, shopTokens+"third", "")
 		c.limit.Store(gib)
 		c.logs(c.n, "fits this node's memory again")
 		c.prints(other, "status -o json", `"attention": []`)
+	})
+}
+
+func TestEveryNodeJudgesByTheSmallestVoter(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		const refusal, finding = "the memory of node0 is nearly full", "the state has filled the memory of node0"
+		c := startCrowded(t, 4, true)
+		large := c.Nodes[1]
+		c.command(large, "", "node", "demote", "node3")
+		allRefuse := func() {
+			t.Helper()
+			c.awaitRefusals(true)
+			for _, n := range c.Running() {
+				wantRefusal(t, n, http.MethodPost, shopTokens+"new", "", c.admin(), refusal, "give node0 at least 256mb of memory")
+				plan := story.Must(t, n, http.MethodPost, "/_jeton/config/_check", `{"changes":[{"kind":"service","name":"shop/new","body":{}}]}`)
+				testkit.WantIn(t, plan.Body, refusal)
+				if status := c.command(n, "", "status"); strings.Count(status, finding) != 1 {
+					t.Errorf("the status at %s must name the cause once: %s", n.Name, status)
+				}
+			}
+		}
+
+		c.resize(68)
+		allRefuse()
+
+		// The small node leads and fails, so the next leader never hears from it.
+		c.n.Drop()
+		for _, n := range c.Running() {
+			c.measures(n, "jeton_failure_tolerance", 0, 0) // from the next leader's overview
+		}
+		allRefuse()
+
+		c.command(large, "", "node", "remove", "node0")
+		c.awaitRefusals(false)
+		story.Must(t, large, http.MethodPost, shopTokens+"new", "")
+	})
+}
+
+func TestOnlyTheKnownLimitOfAVoterStopsOtherNodes(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := startCrowded(t, 3, true)
+		large := c.Nodes[1]
+		c.resize(68)
+		c.awaitRefusals(true)
+
+		small := c.limit.Swap(system.Unlimited)
+		c.awaitRefusals(false)
+		story.Must(t, large, http.MethodPost, shopTokens+"first", "")
+
+		c.limit.Store(small)
+		c.awaitRefusals(true)
+		c.command(large, "", "node", "demote", "node0")
+		c.measures(large, "jeton_memory_full", 0, 0)
+		story.Must(t, large, http.MethodPost, shopTokens+"second", "")
+		c.refuses(http.MethodPost, shopTokens+"third", "", c.admin())
 	})
 }
 
@@ -160,6 +225,67 @@ func TestAFullNodeRefusesGrowthAndNothingElse(t *testing.T) {
 	})
 }
 
+func TestAFullNodeRefusesTheGrowthOfRecordsOutsideTheBudgets(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		const users, privileges, mappings, issuers = "/_security/user/", "/_security/privilege", "/_security/role_mapping/", "/_jeton/issuer/"
+		c := startCrowded(t, 1, true)
+		note := func(bytes int) string { return `"metadata":{"note":"` + strings.Repeat("x", bytes) + `"}` }
+		user := func(fields string, bytes int) string { return `{` + fields + `,` + note(bytes) + `}` }
+		privilege := func(name, actions string, bytes int) string {
+			return `{"shop":{"` + name + `":{"actions":[` + actions + `],` + note(bytes) + `}}}`
+		}
+		mapping := func(roles string, bytes int) string {
+			return `{"enabled":true,"roles":[` + roles + `],"rules":{"field":{"groups":"ops"}},` + note(bytes) + `}`
+		}
+		issuer := func(i *testissuer.Issuer) string { return `{"url":"` + i.URL + `","jwks":` + string(i.JWKS()) + `}` }
+		ci := testissuer.Offline("https://ci.example", "ES256")
+		put := func(path, body string) {
+			t.Helper()
+			story.Must(t, c.n, http.MethodPut, path, body)
+		}
+		c.command(c.n, "", "settings", "set", "oauth.issuer=https://jeton.example")
+		put(users+"large", user(`"password":"a-long-password","roles":["a","b"]`, 10_000))
+		put(privileges, privilege("read", `"data:read","data:list"`, 0))
+		put(mappings+"ops", mapping(`"a","b"`, 0))
+		put(issuers+"ci", issuer(ci))
+		ci.Rotate()
+		put("/_security/role/ops", `{}`)
+		c.resize(80)
+
+		for _, growth := range [][2]string{
+			{users + "new", user(`"password":"a-long-password","roles":[]`, 400_000)},
+			{users + "large", user(`"roles":["a","b"]`, 11_000)},
+			{users + "large", user(`"password":"another-long-password","roles":["a","b"]`, 11_000)},
+			{privileges, privilege("write", `"data:write"`, 0)},
+			{privileges, privilege("read", `"data:read","data:list"`, 1000)},
+			{mappings + "new", mapping(`"a"`, 0)},
+			{mappings + "ops", mapping(`"a","b","c"`, 0)},
+			{issuers + "new", issuer(testissuer.Offline("https://other.example", "ES256"))},
+			{issuers + "ci", issuer(ci)},
+		} {
+			c.refuses(http.MethodPut, growth[0], growth[1], c.admin())
+		}
+		for _, change := range []string{
+			`"role_mapping","name":"new","body":` + mapping(`"a"`, 0),
+			`"role","name":"ops","body":{"cluster":["monitor"]}`,
+		} {
+			plan := story.Must(t, c.n, http.MethodPost, "/_jeton/config/_check", `{"changes":[{"kind":`+change+`}]}`)
+			testkit.WantIn(t, plan.Body, "the memory of node0 is nearly full")
+		}
+
+		put(users+"small", user(`"password":"a-long-password","roles":["superuser"]`, 100))
+		rescuer := story.As("small", "a-long-password")
+		story.Must(t, c.n, http.MethodPut, users+"large", user(`"password":"another-long-password","roles":["a","b"]`, 10_000), rescuer)
+		// These edits enlarge their records, but take access away.
+		put(users+"large", user(`"roles":["a"]`, 11_000))
+		put(users+"large", user(`"roles":["a"],"enabled":false`, 12_000))
+		put(privileges, privilege("read", `"data:read"`, 1000))
+		put(mappings+"ops", mapping(`"a"`, 1000))
+		put(issuers+"ci", issuer(testissuer.Offline(ci.URL, "RS256")))
+	})
+}
+
 func TestAFullNodeCountsNewCallersTogether(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -216,6 +342,23 @@ func TestAStartWarnsBeforeItLoadsASnapshotThatMayNotFit(t *testing.T) {
 			c.n.Restart()
 			c.logs(c.n, start.warning)
 		}
+	})
+}
+
+func TestAStartCountsTheLogAfterItsSnapshot(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		var limit atomic.Int64
+		limit.Store(gib)
+		w := start(t, 1, func(_ string, o *node.Options) {
+			o.Machine.MeasureMemory = func() system.Memory { return system.Memory{Limit: limit.Load(), High: system.Unlimited} }
+		})
+		n := w.Nodes[0]
+		story.Must(t, n, http.MethodPut, "/_security/role/large", story.RoleOfSize(900_000)) // too little for a snapshot
+		n.Stop()
+		limit.Store(mib)
+		n.Restart()
+		w.logs(n, "this node may hang or be killed while it loads its snapshot and log")
 	})
 }
 
