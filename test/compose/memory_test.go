@@ -91,6 +91,13 @@ func (c *limited) installSnapshot(clients *outgrow.Cluster) {
 	}
 }
 
+// resize changes the limit of a running node, and waits until the node has noticed.
+func (c *limited) resize(clients *outgrow.Cluster, node, limit int) {
+	c.t.Helper()
+	c.docker("update", "--memory", fmt.Sprint(limit), "--memory-swap", fmt.Sprint(limit), c.container(c.nodes[node]))
+	testkit.Eventually(c.t, "the new limit", func() bool { return clients.Metric(node, "jeton_memory_limit_bytes") == float64(limit) })
+}
+
 // enlarge doubles the first node's limit while the node runs. Go's limit must follow, unless GOMEMLIMIT is set.
 func (c *limited) enlarge(clients *outgrow.Cluster) {
 	c.t.Helper()
@@ -99,8 +106,7 @@ func (c *limited) enlarge(clients *outgrow.Cluster) {
 	if c.goMemLimit == "" {
 		want = float64(limit / 5 * 4)
 	}
-	c.docker("update", "--memory", fmt.Sprint(limit), "--memory-swap", fmt.Sprint(limit), c.container(c.nodes[0]))
-	testkit.Eventually(c.t, "the new limit", func() bool { return clients.Metric(0, "jeton_memory_limit_bytes") == float64(limit) })
+	c.resize(clients, 0, limit)
 	if got := clients.Metric(0, goLimit); got != want {
 		c.t.Errorf("Go's limit is %.0f, want %.0f", got, want)
 	}
@@ -166,6 +172,38 @@ func TestAStateOutgrowsItsMemory(t *testing.T) {
 				clients.Add(6, 1, outgrow.LargeToken)
 			})
 			c.enlarge(clients)
+			c.mustNotHaveBeenKilled()
+		})
+	}
+}
+
+func TestNodesWithLessMemoryThanAtTheirStartSurvive(t *testing.T) {
+	testkit.OnlyIn(t, testkit.Memory)
+	for _, row := range []struct {
+		name       string
+		goMemLimit string
+		small      []int // the nodes that shrink from 1 GiB to 256 MiB; the first of them leads
+		kind       outgrow.Growth
+		refusals   int64
+	}{
+		{"a large node takes the requests", "", []int{1, 2}, outgrow.LargeToken, 100},
+		{"GOMEMLIMIT is above the limit", "819MiB", []int{0, 1, 2}, outgrow.LargeToken, 5000},
+		{"large users", "", []int{0, 1, 2}, outgrow.LargeUser, 100},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			c := startLimited(t, limits{1024, row.goMemLimit})
+			clients, small := c.clients(), c.nodes[row.small[0]]
+			for _, node := range row.small {
+				c.resize(clients, node, 256<<20)
+			}
+			if leader, _ := c.mustLead(c.nodes...); leader != small {
+				c.asElastic(t.TempDir(), "node", "transfer-leadership", small.name)
+			}
+
+			refusal := clients.Insist(row.refusals, row.kind)
+			if !slices.ContainsFunc(row.small, func(node int) bool { return strings.Contains(refusal, "the memory of "+c.nodes[node].name) }) {
+				t.Errorf("the refusal names no small node: %s", refusal)
+			}
 			c.mustNotHaveBeenKilled()
 		})
 	}

@@ -46,6 +46,11 @@ func Service(namespace string) (request, body string) {
 		`{"mode":"enforce","allow":{"paths":{"accounts":["*/*"],"paths":["` + strings.Join(paths, `","`) + `"]}}}`
 }
 
+// LargeUser adds a user with 400 kB of metadata. Only the administrator may do that.
+func LargeUser(string) (request, body string) {
+	return "PUT /_security/user/" + rand.Text(), `{"password":"` + rand.Text() + `","roles":[],"metadata":{"note":"` + strings.Repeat("x", 400_000) + `"}}`
+}
+
 // grow sends one of the requests. Successive turns cover each combination of a node, a kind of growth, and a team or
 // the administrator.
 func (c *Cluster) grow(turn int, kinds []Growth) error {
@@ -109,6 +114,24 @@ func (c *Cluster) Outgrow(kinds ...Growth) {
 	}
 	c.t.Logf("at %.1f%%: %s", 100*c.Share(), c.Warnings()[0])
 	c.MustRefuse(kinds...)
+}
+
+// Insist adds records as the administrator at the first node, until that node has refused that many for lack of memory.
+// It returns the last refusal.
+func (c *Cluster) Insist(refusals int64, kind Growth) string {
+	c.t.Helper()
+	var refused atomic.Int64
+	err := c.repeat(writers, func(int) bool { return true }, func(turn int) error {
+		request, body := kind(fmt.Sprint("team", turn%teams))
+		if _, err := c.send(0, c.admin, request, body); !blamesMemory(err) || refused.Add(1) >= refusals {
+			return err
+		}
+		return nil
+	})
+	if !blamesMemory(err) {
+		c.t.Fatalf("after %d refusals: %v", refused.Load(), err)
+	}
+	return err.Error()
 }
 
 // MustRefuse verifies that every node refuses each kind, from teams and from the administrator.
