@@ -44,6 +44,9 @@ func measureFailover(c *cluster, bearer string) error {
 		{"kill -STOP of the leader", syscall.SIGSTOP, false, 1.5},
 		{"kill -STOP, and a follower lags", syscall.SIGSTOP, true, 1.6},
 	} {
+		if !strings.Contains(fault.name, *losses) {
+			continue
+		}
 		o := new(outage)
 		for range *kills {
 			if err := o.loseLeader(c, bearer, fault.signal, fault.lag); err != nil {

@@ -35,6 +35,7 @@ var (
 	idle    = flag.Duration("idle", 20*time.Second, "for how long to measure the cluster without requests")
 	guesses = flag.Int("guesses", 2000, "how many wrong secrets a flood has each second")
 	kills   = flag.Int("kills", 5, "how often to kill the leader, and to stop it")
+	losses  = flag.String("failover-rows", "", "measure only the rows of the part failover that contain this `text`, such as lags")
 	turns   = flag.Int("turns", 7, "how many turns each measurement of a rate gets")
 	lasts   = flag.Duration("time", time.Second, "how long a turn lasts")
 	etcd    = flag.String("etcd", "", "measure this `program` too")
