@@ -115,7 +115,9 @@ func TestALeaderWhoseMachineLagsConfirmsNothing(t *testing.T) {
 	old := tm.leader()
 	old.commit(command{ID: "acknowledged"})
 	// The next leader has the entry in its log and not in its machine.
-	tm.transfer(old, next.self.ID)
+	if err := old.transfer(within(t, patience), next.self.ID); err != nil { // TransferLeadership would wait for the machine
+		t.Fatal(err)
+	}
 	tm.eventually("the new leader", func() bool { return next.Leads() && old.leaderID() == next.self.ID })
 	if _, ready := next.leading(); ready {
 		t.Error("ready with a machine that is behind")
