@@ -33,11 +33,15 @@ func (t Timing) suspectAfter() time.Duration { return t.Heartbeat * 6 / 10 }
 func (t Timing) raftTimeout() time.Duration { return t.Heartbeat * 3 / 2 }
 
 // fitElectionTimeout gives a candidate time for its voters' writes, judged by this node's disk. Otherwise, if all
-// disks are slow, each candidate gives up before its votes arrive.
+// disks are slow, each candidate gives up before its votes arrive. A leader keeps the short timeout, for which Raft
+// refuses writes during a transfer.
 func (c *Cluster) fitElectionTimeout() {
 	const writes, mostHeartbeats = 6, 5 // twice the three writes of a vote, because disks differ
 	conf := c.raft.ReloadableConfig()
-	conf.ElectionTimeout = max(conf.HeartbeatTimeout, min(writes*c.disk.speed().Best, mostHeartbeats*c.timing.Heartbeat))
+	conf.ElectionTimeout = conf.HeartbeatTimeout
+	if c.raft.State() != raft.Leader {
+		conf.ElectionTimeout = max(conf.HeartbeatTimeout, min(writes*c.disk.speed().Best, mostHeartbeats*c.timing.Heartbeat))
+	}
 	_ = c.raft.ReloadConfig(conf) // it refuses only a timeout below HeartbeatTimeout
 }
 

@@ -123,7 +123,7 @@ func (s *stepDown) try(term uint64, reason string, successors statuses, withTran
 	s.count.Add(1)
 	c.log.Warn("this leader steps down, because " + reason + "; see docs/operate/slow-nodes.md")
 	if withTransfer {
-		if err := c.transferOnce(c.ctx, next); err != nil {
+		if err := c.transferOnce(next); err != nil {
 			c.log.Debug("leadership could not be handed over; the other nodes will elect a leader", "error", err)
 		}
 	}

@@ -76,12 +76,12 @@ func (c *Cluster) transfer(ctx context.Context, id string) error {
 
 // transferTo returns nil once this node has stopped leading, and a *Refusal if the successor cannot win.
 func (c *Cluster) transferTo(ctx context.Context, term uint64, id string) error {
-	if err := c.transferOnce(ctx, id); errors.Is(err, raft.ErrLeadershipTransferInProgress) || errors.Is(err, raft.ErrNotLeader) {
+	if err := c.transferOnce(id); errors.Is(err, raft.ErrLeadershipTransferInProgress) || errors.Is(err, raft.ErrNotLeader) {
 		return peer.ErrNotLeader // the next leader is asked
 	}
 	if c.catchesUp(ctx, term, id) {
-		_ = c.transferOnce(ctx, id)
-		c.catchesUp(ctx, term, id) // the entry below would make a candidate lose
+		_ = c.transferOnce(id)
+		c.catchesUp(ctx, term, id) // waits for its election, because the barrier would make the successor lose
 	}
 	for c.leadsIn(term) {
 		// Raft takes no entry during a transfer. A successor that is still a candidate lacks this one, and loses.
@@ -96,14 +96,13 @@ func (c *Cluster) transferTo(ctx context.Context, term uint64, id string) error 
 }
 
 // transferOnce returns Raft's opinion of one attempt. Raft refuses all writes during the attempt.
-func (c *Cluster) transferOnce(ctx context.Context, id string) error {
+func (c *Cluster) transferOnce(id string) error {
 	c.transferred.Store(&handOver{term: c.raft.CurrentTerm(), since: c.cfg.Clock().Boot})
 	// Raft's call to a successor that has died since would hold up every write.
 	c.wire.failFast(true)
 	defer c.wire.failFast(false)
 	waiting, cancel := c.untilStalled() // Raft does not answer before the disk does
 	defer cancel()
-	defer context.AfterFunc(ctx, cancel)()
 	return await(waiting, c.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(id)))
 }
 

@@ -138,8 +138,8 @@ func TestAPreviousLeaderWithholdsItsCampaignUntilItsSuccessorLeads(t *testing.T)
 	})
 }
 
-// Raft's first member asks for votes only when it has stored its own vote, and then waits for 1.5 to 3 s on a fast
-// disk. Here, the three writes of a vote take 2.7 s.
+// Raft goes through the voters in order, so the first voter sends its requests only after it has stored its own vote.
+// It then waits for 1.5 to 3 s if its disk is fast. Here, the three writes of a vote take 2.7 s.
 func TestACandidateWaitsForTheVotesOfSlowDisks(t *testing.T) {
 	halfBroken(t, func(tm *team, first *member) {
 		tm.autopilot(func(a *Autopilot) { a.ReplaceSlowLeader = false })
@@ -151,12 +151,39 @@ func TestACandidateWaitsForTheVotesOfSlowDisks(t *testing.T) {
 			m.slowDisk(900 * time.Millisecond)
 		}
 		term := leader.raft.CurrentTerm()
-		_ = leader.transferOnce(tm.t.Context(), first.self.ID)
+		_ = leader.transferOnce(first.self.ID)
 		tm.eventually("a leader", func() bool {
 			return slices.ContainsFunc(tm.members, func(m *member) bool { return m.Leads() && m.raft.CurrentTerm() > term })
 		})
 		if elections := first.raft.CurrentTerm() - term; !first.Leads() || elections != 1 {
 			tm.t.Errorf("%s leads after %d elections", first.name(first.leaderID()), elections)
 		}
+	})
+}
+
+func TestASuccessorThatEndsDuringAHandoverBlocksWritesOnlyBriefly(t *testing.T) {
+	halfBroken(t, func(tm *team, leader *member) {
+		next := tm.follower()
+		next.stop() // just after it has responded to the leader's poll
+		_ = leader.transferOnce(next.self.ID)
+		if err := leader.Commit(within(tm.t, 2*time.Second), peer.AnyTerm, command{ID: "after the handover"}.entry()); err != nil {
+			tm.t.Error(err)
+		}
+	})
+}
+
+func TestAFailedHandoverBlocksWritesNoLongerIfTheLeadersDiskIsSlow(t *testing.T) {
+	halfBroken(t, func(tm *team, leader *member) {
+		tm.autopilot(func(a *Autopilot) { a.ReplaceSlowLeader = false })
+		next := tm.follower()
+		leader.slowDisk(850 * time.Millisecond)
+		time.Sleep(promised) // its disk is measured
+		tm.sever([]*member{leader}, []*member{next})
+		leader.commit(command{ID: "missing at the successor"})
+		began := time.Now()
+		if _ = leader.transferOnce(next.self.ID); time.Since(began) > 3*time.Second {
+			tm.t.Errorf("Raft refused writes for %s", time.Since(began))
+		}
+		tm.heal()
 	})
 }

@@ -114,11 +114,14 @@ func TestHandOverMakesAnotherNodeTheLeader(t *testing.T) {
 	if leader.HandOver(t.Context()); leader.Leads() {
 		t.Error("the node still leads")
 	}
+	if tm.leader() == leader {
+		t.Error("no other node has taken over")
+	}
 	leader.stop()
 	tm.leader().commit(command{ID: "without a gap"})
 }
 
-// Raft gives the next leader one heartbeat, which must be long enough on a busy machine.
+// The heartbeat is long, so that no successor needs its second attempt on a busy machine.
 func TestLeadershipMovesOnceForOneRequest(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)

@@ -183,13 +183,14 @@ const (
 
 // Dial implements raft.StreamLayer.
 func (s *stream) Dial(address raft.ServerAddress, _ time.Duration) (net.Conn, error) {
-	began := time.Now()
+	began, patience := time.Now(), s.patience()
 	for {
 		conn, err := s.dial(s.ctx, string(address))
 		if err == nil {
 			return s.untilClosed(conn), nil
 		}
-		if time.Since(began) > s.patience() {
+		// Raft's call to a successor outlasts the handover's timer, and blocks all writes until it ends.
+		if patience = min(patience, s.patience()); time.Since(began) > patience {
 			return nil, err
 		}
 		select {

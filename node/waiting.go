@@ -38,6 +38,7 @@ type waiter struct {
 
 // wait is the startup of a damaged node whose repair the cluster has not admitted.
 func (n *Node) wait(ctx context.Context, peers net.Listener) (err error) {
+	n.supervisor.restart = nil // a start that tried to resume may have found the plan on its disk again
 	w := &waiter{rescue: &n.supervisor.rescue, n: n}
 	fromDisk := w.plan == nil // this process has not found the damage itself
 	if fromDisk {
@@ -205,7 +206,6 @@ func (w *waiter) conclude(answer repairAnswer) error {
 	switch {
 	case !refused:
 		plan.Joined = &answer.joined
-		w.n.supervisor.restart = nil // a start that tried to resume may have found the plan on its disk again
 		if err := integrity.WriteJSON(id.path(repairFile), plan); err != nil {
 			return err
 		}

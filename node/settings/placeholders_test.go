@@ -40,7 +40,7 @@ func TestAPlaceholderThatCannotBeReplacedIsAnError(t *testing.T) {
 		"${node.name}":           "refers to itself",
 		"${cluster.join_secret}": "is a secret",
 	} {
-		_, _, err := load(t, "node.name: "+value+"\ncluster.join_secret: "+strings.Repeat("s", minJoinSecret), nil, nil, fakeMachine())
+		_, _, err := load(t, "node.name: "+value+"\ncluster.join_secret: "+strings.Repeat("s", MinJoinSecret), nil, nil, fakeMachine())
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "jeton.yml line 1") {
 			t.Errorf("%s: %v", value, err)
 		}
@@ -55,7 +55,7 @@ func TestOnlyEffectiveValuesOfTheFileAreReplaced(t *testing.T) {
 }
 
 func TestASecretIsReplacedOnlyAsAWhole(t *testing.T) {
-	secret := "k9${A}x${" + strings.Repeat("s", minJoinSecret)
+	secret := "k9${A}x${" + strings.Repeat("s", MinJoinSecret)
 	if s := mustLoad(t, "cluster.join_secret: ${SECRET}", nil, []string{"SECRET=" + secret}); s.JoinSecret.Reveal() != secret {
 		t.Errorf("from a variable: %q", s.JoinSecret.Reveal())
 	}

@@ -56,15 +56,15 @@ func readJoinSecret(path string) (token.Secret, error) {
 
 // Bounds of the join secret, without surrounding spaces.
 const (
-	minJoinSecret = 32      // characters
-	maxJoinSecret = 4 << 10 // bytes
+	MinJoinSecret = 32      // characters
+	MaxJoinSecret = 4 << 10 // bytes
 )
 
 const joinSecretAllowed = "32 characters or more and at most 4096 bytes, the same on every node, such as `openssl rand -hex 32` prints"
 
 func parseJoinSecret(text string) (token.Secret, bool) {
 	text = strings.TrimSpace(localfile.Text(text))
-	return token.SecretFrom(text), utf8.ValidString(text) && utf8.RuneCountInString(text) >= minJoinSecret && len(text) <= maxJoinSecret
+	return token.SecretFrom(text), utf8.ValidString(text) && utf8.RuneCountInString(text) >= MinJoinSecret && len(text) <= MaxJoinSecret
 }
 
 func joinSecretFormat(field *token.Secret) format {

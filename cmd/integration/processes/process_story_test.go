@@ -291,12 +291,9 @@ func TestAClusterIsBuiltAndRunByHand(t *testing.T) {
 	nodes[2].Ready()
 	programtest.WaitGreen(t, url, 3)
 
-	testkit.Eventually(t, "a transfer", func() error { // on a busy machine, node2 can be too slow to take over
-		if o := programtest.Client(t, url, "node", "transfer-leadership", "node2"); o.Code != exit.OK {
-			return errors.New(o.Stderr)
-		}
-		return nil
-	})
+	if o := programtest.Client(t, url, "node", "transfer-leadership", "node2"); o.Code != exit.OK {
+		t.Fatal(o.Stderr)
+	}
 	if leader := programtest.LeaderOf(t, nodes, url); leader != nodes[2] {
 		t.Errorf("%s leads after the transfer to node2", leader.Name)
 	}

@@ -11,13 +11,8 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
+	"jeton/node/settings"
 	"jeton/security/token"
-)
-
-// Bounds of cluster.join_secret.
-const (
-	minJoinSecret = 32      // characters
-	maxJoinSecret = 4 << 10 // bytes
 )
 
 func JoinSecretCommand(p *cli.Program) *cobra.Command {
@@ -77,11 +72,11 @@ func checkJoinSecret(path string, data []byte) error {
 	if !utf8.ValidString(secret) {
 		return fmt.Errorf("%s already exists, but %s: save it as UTF-8", path, localfile.Doubt(secret))
 	}
-	if n := utf8.RuneCountInString(strings.TrimSpace(secret)); n < minJoinSecret {
-		return fmt.Errorf("%s already exists with %d characters, but a join secret needs at least %d: add --replace if no cluster uses it", path, n, minJoinSecret)
+	if n := utf8.RuneCountInString(strings.TrimSpace(secret)); n < settings.MinJoinSecret {
+		return fmt.Errorf("%s already exists with %d characters, but a join secret needs at least %d: add --replace if no cluster uses it", path, n, settings.MinJoinSecret)
 	}
-	if n := len(strings.TrimSpace(secret)); n > maxJoinSecret {
-		return fmt.Errorf("%s already exists with %d bytes, but a join secret may have at most %d: check the path, or add --replace", path, n, maxJoinSecret)
+	if n := len(strings.TrimSpace(secret)); n > settings.MaxJoinSecret {
+		return fmt.Errorf("%s already exists with %d bytes, but a join secret may have at most %d: check the path, or add --replace", path, n, settings.MaxJoinSecret)
 	}
 	return nil
 }

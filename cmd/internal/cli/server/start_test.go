@@ -12,6 +12,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
+	"jeton/node/settings"
 )
 
 func TestJoinSecretsDiffer(t *testing.T) {
@@ -134,7 +135,7 @@ func TestSettingsAndTokensAreWhatWasMeant(t *testing.T) {
 func TestSecretFilesAreTheSameHoweverTheyAreSaved(t *testing.T) {
 	dir := t.TempDir()
 	password, join, secret := filepath.Join(dir, "password"), filepath.Join(dir, "join"), filepath.Join(dir, "secret")
-	shared := strings.Repeat("s", minJoinSecret)
+	shared := strings.Repeat("s", settings.MinJoinSecret)
 	for way, save := range testkit.WaysToSave() {
 		testkit.WriteFile(t, password, save("pässword\n"))
 		testkit.WriteFile(t, join, save("abc \n"))
