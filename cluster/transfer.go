@@ -49,7 +49,7 @@ func (c *Cluster) TransferLeadership(ctx context.Context, id string) error {
 }
 
 func (c *Cluster) notHandedOver(leader, reason string) error {
-	return &peer.Refusal{Reason: "leadership could not be handed over, and " + c.name(leader) + " leads: " + reason + "; `jeton status` names slow disks and links"}
+	return &peer.Refusal{Reason: "leadership could not be handed over, and " + c.name(leader) + " leads: " + reason + "; `jeton status` names unreachable and slow nodes"}
 }
 
 // transfer runs on the leader. It hands over only to a voter that answers: Raft would
@@ -69,7 +69,7 @@ func (c *Cluster) transfer(ctx context.Context, id string) error {
 	case c.suffrage(id) != raft.Voter:
 		return &peer.Refusal{Reason: "that node is no voter, so it cannot lead; `jeton node list` shows the voters"}
 	case c.answering(ctx, []string{id}) == 0:
-		return &peer.Refusal{Reason: "that node does not answer, so it cannot lead; `jeton node list` shows who does"}
+		return c.notHandedOver(c.cfg.Self.ID, c.name(id)+" does not answer, so it cannot lead")
 	}
 	return c.transferTo(ctx, r.term, id)
 }

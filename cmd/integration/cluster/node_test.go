@@ -109,7 +109,6 @@ func TestMembersAreChangedByName(t *testing.T) {
 		{[]string{"promote", "node1"}, "node1 will be a voter as soon as it has caught up\n", "", "POST /_jeton/nodes/node1/_promote"},
 		{[]string{"demote", "node1"}, "node1 is now a read replica\n", "", "POST /_jeton/nodes/node1/_demote"},
 		{[]string{"leave"}, "the node at " + a.URL + " is leaving the cluster and will stop\n", "the guards and proxies were not checked", "POST /_jeton/nodes/_local/_leave"},
-		{[]string{"transfer-leadership"}, "leadership was transferred\n", "", "POST /_jeton/leadership/_transfer"},
 		{[]string{"transfer-leadership", "node1"}, "leadership was transferred\n", "", `POST /_jeton/leadership/_transfer {"node":"node1"}`},
 	}
 	for _, test := range tests {
@@ -130,6 +129,7 @@ func TestCommandsSayWhenThereIsNothingToChange(t *testing.T) {
 	})
 	a.Run(t, "node", "transfer-leadership", "node1").Expect(t, exit.OK, "node1 is already the leader\n", "")
 	a.Run(t, "node", "transfer-leadership", "node2").Expect(t, exit.OK, "leadership was transferred\n", "")
+	a.Run(t, "node", "transfer-leadership").Expect(t, exit.OK, "leadership was transferred to node1\n", "")
 	a.Run(t, "node", "promote", "node1").Expect(t, exit.OK, "node1 is already a voter\n", "")
 	a.Run(t, "node", "promote", "node1", "-o", "json").Expect(t, exit.OK, "{\n  \"name\": \"node1\",\n  \"result\": \"unchanged\"\n}\n", "")
 	a.Run(t, "node", "demote", "node2").Expect(t, exit.OK, "node2 is already a replica\n", "")
