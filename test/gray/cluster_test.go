@@ -44,11 +44,12 @@ type node struct {
 	disk    disk
 }
 
-// formCluster starts three voters with default timing, and a fourth node if the row needs one.
-func formCluster(t *testing.T, program string, r row) *cluster {
+// formCluster starts three voters with default timing, and a fourth node if the row needs one. The flags are for the
+// first node.
+func formCluster(t *testing.T, program string, r row, flags ...string) *cluster {
 	c, lan := &cluster{t: t, program: program}, &network{subnet: subnets.Add(1), mtu: cmp.Or(r.mtu, 1500)}
 	lan.connect(t, clientHost)
-	c.add(lan, r.leaderWithin, "--bootstrap")
+	c.add(lan, r.leaderWithin, append(flags, "--bootstrap")...)
 	c.nodes[leader].WaitLogged(electedMessage) // a reworded message would hide every handover
 	admin := c.client(c.nodes[leader])
 	for len(c.nodes) < max(3, r.at+1) {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"jeton/client"
+	"jeton/fsm"
 	"jeton/internal/testing/testkit"
 )
 
@@ -93,7 +94,11 @@ const partialSuffix = ".tmp"
 // startTransfer stops a node until the others have compacted their logs, and restarts it behind a slow link. It
 // returns once a tenth of the snapshot has arrived.
 func startTransfer(t *testing.T, senderProgram, receiverProgram string) *transfer {
-	c := formCluster(t, senderProgram, row{})
+	var flags []string
+	if senderProgram != receiverProgram { // the latest release cannot read a later level
+		flags = []string{"-E", fmt.Sprint("node.max_feature_level=", fsm.OldestLevel)}
+	}
+	c := formCluster(t, senderProgram, row{}, flags...)
 	c.waitUntilGreen()
 	tr := &transfer{cluster: c, valid: c.createToken("valid"), spare: map[*node]token{}, revoked: []token{c.createToken("missed")}}
 	for _, n := range c.nodes {
