@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // lossWarning matches what a command says if revoked tokens may have returned.
@@ -123,7 +124,11 @@ func (c *cluster) restoreBackup() error {
 	if err := (&cluster{t: c.t, nodes: c.nodes}).form(); err != nil {
 		return err
 	}
-	o, err := c.nodes[0].jeton("backup", "restore", c.backup)
+	restore := []string{"backup", "restore", c.backup}
+	if strings.Contains(c.nodes[0].prints("backup", "restore", "--help"), "--yes") { // the baseline may lack the flag
+		restore = append(restore, "--yes") // the restore deletes what the check of the new cluster has written
+	}
+	o, err := c.nodes[0].jeton(restore...)
 	if err != nil {
 		return err
 	}
