@@ -45,6 +45,9 @@ type row struct {
 
 	handover handover
 	recovers bool // changes take under a second again, and no check fails
+	// growth is how much longer a revocation may take. It can wait for two writes of the faulty node, and a write that
+	// enlarges the log's file has a third sync.
+	growth time.Duration
 	// stopped is for a disk whose writes take over a second. Revocations, and the changes that clients send to that node,
 	// wait for those writes even after a handover. So the row follows the finding's advice, and stops the node.
 	stopped bool
@@ -61,7 +64,7 @@ var rows = []row{
 	{name: "LeaderDisk1s", at: leader, fault: fsyncTakes(time.Second),
 		handover: required, recovers: true, stopped: true, codes: diskSlow},
 	{name: "LeaderDisk200ms", at: leader, fault: fsyncTakes(200 * time.Millisecond),
-		handover: required, recovers: true, codes: diskSlow},
+		handover: required, recovers: true, growth: 200 * time.Millisecond, codes: diskSlow},
 	{name: "LeaderMTU", at: leader, fault: dropsJumboFrames, mtu: 9000,
 		handover: required, recovers: true, codes: []string{"large_messages_lost"}},
 	{name: "DescriptorsIdleClients", at: leader, fault: collectsIdleClients, leaderWithin: []string{"prlimit", "--nofile=80"},

@@ -55,7 +55,7 @@ func (r row) judge(tr *traffic) {
 			t.Logf("figures of %s once the node is stopped: revocation %s", r.name, summary(revocations))
 		}
 		wantNone(t, "creates fail or take a second", creates, slow)
-		wantNone(t, "revocations fail or take a second", revocations, slow)
+		wantNone(t, "revocations fail or take too long", revocations, func(o operation) bool { return o.failed() || o.took >= time.Second+r.growth })
 	}
 	if r.recovers || r.control {
 		wantNone(t, "checks fail", tr.checks, operation.failed)
