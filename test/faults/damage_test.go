@@ -244,7 +244,7 @@ func (c *cluster) mustStoreLargeRole(at *process) {
 	role := map[string]any{"metadata": map[string]string{"text": strings.Repeat("x", 900_000)}}
 	c.eventually("a large role is stored", func(ctx context.Context) error {
 		if a := (request{node: at, method: http.MethodPut, path: "/_security/role/large", body: role}).send(ctx); a.status != http.StatusOK {
-			return fmt.Errorf("%d %s %v", a.status, a.body, a.err)
+			return errors.Join(a.err, fmt.Errorf("%d %s", a.status, a.body))
 		}
 		return nil
 	})

@@ -52,7 +52,7 @@ func (c *cluster) steadiness() map[string]steadiness {
 		c.eventually(p.name+" shows its metrics", func(ctx context.Context) error {
 			a := request{node: p, path: "/metrics"}.send(ctx)
 			if a.err != nil || a.status != http.StatusOK {
-				return fmt.Errorf("%d %s %v", a.status, a.body, a.err)
+				return errors.Join(a.err, fmt.Errorf("%d %s", a.status, a.body))
 			}
 			var err error
 			metric := func(name string) float64 {
