@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"jeton/cluster/peer"
 	"jeton/internal/testing/testkit"
 )
@@ -66,6 +68,26 @@ func TestAMemberHasCaughtUpOnceItsMachineHas(t *testing.T) {
 			t.Errorf("%s has caught up: %v", id, !want)
 		}
 	}
+}
+
+// The member lacks only a few entries. As the second voter, it would hold up every change until they have arrived.
+func TestANewMemberVotesOnlyOnceItHasTheLargeEntriesFromBeforeItsJoin(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 1)
+		leader := tm.leader()
+		for range 128 { // they fill the first message
+			leader.commit(command{ID: peer.NewID()})
+		}
+		leader.commit(command{ID: "large", Fill: make([]byte, 200<<10)})
+		large := leader.index()
+		leader.impair(func(size int) time.Duration { return time.Duration(size) * 8 * time.Microsecond })
+		joined := tm.join(leader)
+		tm.eventually("its promotion", func() bool { return leader.suffrage(joined.self.ID) == raft.Voter })
+		if has := joined.raft.LastIndex(); has < large {
+			t.Errorf("it was promoted with %d of %d entries", has, large)
+		}
+	})
 }
 
 func TestCleanupOfDeadMembersKeepsTheLeastQuorum(t *testing.T) {

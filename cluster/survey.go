@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"sync"
@@ -48,7 +49,8 @@ const longestGap = 2 * time.Second
 type reported struct {
 	Status
 	at     time.Duration
-	behind bool // the member lacked what was committed peer.BehindAfter earlier
+	behind bool   // the member lacked what was committed peer.BehindAfter earlier
+	due    uint64 // this leader's index when the member first answered it
 }
 
 func newSurvey(c *Cluster, r *leaderTerm) *survey {
@@ -147,7 +149,7 @@ func (s *survey) askOne(id string, body []byte) {
 	s.failed[id] = err
 	s.notePoll(id, began, status, err)
 	if err == nil {
-		s.answers[id] = reported{status, s.watchLocked(), status.Index < s.settled}
+		s.answers[id] = reported{status, s.watchLocked(), status.Index < s.settled, cmp.Or(s.answers[id].due, s.c.index())}
 	}
 }
 
@@ -222,10 +224,11 @@ func (s *survey) whyUnhealthy(id string) problem.Problem {
 }
 
 // caughtUp reports whether the member's machine holds nearly everything that this node's
-// does.
+// does. Its log must also have all entries from before its first answer, because a few
+// large entries take minutes on a slow link.
 func (s *survey) caughtUp(id string) bool {
 	r, ok := s.latest(id)
-	return ok && r.Index+promotionLag >= s.c.index()
+	return ok && r.LastIndex >= r.due && r.Index+promotionLag >= s.c.index()
 }
 
 // overview is what autopilot has found, to be sent to all members.
