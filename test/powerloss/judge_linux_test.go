@@ -88,7 +88,19 @@ func (j job) run(log io.Writer) (err error) {
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	return j.ask(nodes)
+	return errors.Join(j.ask(nodes), gaveUp(nodes))
+}
+
+// gaveUp returns why nodes have stopped by themselves. Such a node still responds until Stop is called.
+func gaveUp(nodes []*node.Node) (err error) {
+	for _, n := range nodes {
+		select {
+		case <-n.Done():
+			err = errors.Join(err, fmt.Errorf("%s has stopped by itself", n.Name()), n.Err())
+		default:
+		}
+	}
+	return err
 }
 
 // ask asks all nodes for all tokens, and the first one for a new token.

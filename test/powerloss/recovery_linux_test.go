@@ -20,7 +20,7 @@ import (
 // recovery records `jeton node recover --confirm` on a stopped node, after a loss.
 func recovery(t *testing.T, bin string, lose func(data string) error) story {
 	t.Helper()
-	s := start{Name: "node", Dir: newDir(t, "node"), Settings: anyPorts(), Snapshots: true}
+	s := start{Name: "node", Dir: newDir(t, "node"), Settings: reservedPort(t), Snapshots: true}
 	server := newServer(t, as(t, "node", s.text(t)), s.Dir)
 	var h history
 	h.work(t, "the", 3, 8, server.ready().URL)
@@ -53,9 +53,7 @@ func recovery(t *testing.T, bin string, lose func(data string) error) story {
 		case unchanged && before.Damage != "": // it still needs its recovery
 			return verdict{}
 		}
-		from := s
-		from.Dir = image
-		return js.judge(job{Nodes: []start{from}, Live: live, Dead: dead, Patience: impatience})
+		return js.judge(job{Nodes: []start{s.onImage(image)}, Live: live, Dead: dead, Patience: impatience})
 	}}
 }
 

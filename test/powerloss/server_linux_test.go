@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -32,8 +33,18 @@ func shipped(bin string, s start) *exec.Cmd {
 	return cmd
 }
 
-// anyPorts are settings for free ports.
-func anyPorts() []string { return []string{"http.port=0", "transport.port=0"} }
+// reservedPort are the settings of a single node that is recorded. Its images run at the same time, and each
+// looks for a copy of itself at the recorded address. So that must have a port that the system never gives to an image.
+func reservedPort(t testing.TB) []string {
+	t.Helper()
+	return []string{"http.port=0", fmt.Sprint("transport.port=", testkit.FreePorts(t, 1))}
+}
+
+// onImage is the start of a single node from one of its images, on any free ports.
+func (s start) onImage(image string) start {
+	s.Dir, s.Settings = image, []string{"http.port=0", "transport.port=0"}
+	return s
+}
 
 // server is a recorded command that runs one or more nodes.
 type server struct {

@@ -57,7 +57,7 @@ func TestTheProgramStartsAfterAPowerCut(t *testing.T) {
 	bin := programtest.MustBuild(t)
 	s.judge = func(c powerloss.Crash, image string) verdict {
 		live, dead := h.at(c.At)
-		return launch(shipped(bin, start{Name: "node", Dir: image, Settings: anyPorts()}), live, dead)
+		return launch(shipped(bin, start{Name: "node"}.onImage(image)), live, dead)
 	}
 	s.mustHold(t, s.draws(max(*flags.images/6, 8)))
 }

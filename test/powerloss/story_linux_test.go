@@ -13,7 +13,7 @@ import (
 func single(t testing.TB, snapshots bool, tokens int) (story, *history) {
 	t.Helper()
 	root := newDir(t, "node")
-	s := start{Name: "node", Dir: root, Settings: anyPorts(), Snapshots: snapshots}
+	s := start{Name: "node", Dir: root, Settings: reservedPort(t), Snapshots: snapshots}
 	var h history
 	cmd := shipped(programtest.MustBuild(t), s)
 	if snapshots {
@@ -25,10 +25,8 @@ func single(t testing.TB, snapshots bool, tokens int) (story, *history) {
 	h.find(t, rec)
 	js := newJudges(t, parallel)
 	return story{rec: rec, name: t.Name(), judge: func(c powerloss.Crash, image string) verdict {
-		from := s
-		from.Dir = image
 		live, dead := h.at(c.At)
-		return js.judge(job{Nodes: []start{from}, Live: live, Dead: dead, Patience: impatience})
+		return js.judge(job{Nodes: []start{s.onImage(image)}, Live: live, Dead: dead, Patience: impatience})
 	}}, &h
 }
 
@@ -73,15 +71,13 @@ func TestABootstrappingNodeResumesAfterAPowerCut(t *testing.T) {
 func TestARandomFirstPasswordIsNeverLost(t *testing.T) {
 	t.Parallel()
 	root := newDir(t, "node")
-	s := start{Name: "node", Dir: root, Settings: anyPorts(), Random: true}
+	s := start{Name: "node", Dir: root, Settings: reservedPort(t), Random: true}
 	server := newServer(t, shipped(programtest.MustBuild(t), s), root)
 	server.ready()
 	rec := server.stop()
 	js := newJudges(t, parallel)
 	bootstrap := story{rec: rec, name: t.Name(), judge: func(_ powerloss.Crash, image string) verdict {
-		from := s
-		from.Dir = image
-		return js.judge(job{Nodes: []start{from}, Patience: impatience})
+		return js.judge(job{Nodes: []start{s.onImage(image)}, Patience: impatience})
 	}}
 	bootstrap.mustHold(t, sample(bootstrap.everywhere(len(rec.Events)), 2**flags.images))
 }
