@@ -2,6 +2,7 @@ package cluster_test
 
 import (
 	"encoding/base64"
+	"slices"
 	"strings"
 	"testing"
 
@@ -116,6 +117,15 @@ func TestMembersAreChangedByName(t *testing.T) {
 		if got := a.LastRequest(); got != test.request {
 			t.Errorf("asked %s, want %s", got, test.request)
 		}
+	}
+}
+
+func TestATransferWithoutANameSucceedsIfTheMembersCannotBeListed(t *testing.T) {
+	const transfer = "POST /_jeton/leadership/_transfer"
+	a := commandtest.NewStub(t, map[string]string{transfer: `{"acknowledged":true}`})
+	a.Run(t, "node", "transfer-leadership").Expect(t, exit.OK, "leadership was transferred\n", "")
+	if !slices.Contains(a.Requests, transfer) {
+		t.Errorf("asked %q, want %s without a body", a.Requests, transfer)
 	}
 }
 
