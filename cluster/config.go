@@ -77,7 +77,7 @@ type Handler func(ctx context.Context, body []byte) ([]byte, error)
 
 // Config is what Open needs. All fields are required but Dial, Bootstrap, Secret,
 // Hosts, Cluster, Others, OtherCluster, Moved, Level, Proposing, WrongSecret, Guards, Repairs, Cured,
-// Installing, Disk, Lateness, SpareDescriptors, Clock and Pause.
+// Installing, Disk, Lateness, MemoryLimit, SpareDescriptors, Clock and Pause.
 type Config struct {
 	Self peer.Node
 	// Moved is called regularly with this node, and returns it with its present
@@ -143,6 +143,8 @@ type Config struct {
 	Disk *diskspace.Reserve
 	// Lateness returns for how long this node has recently kept its own work waiting; nil: never.
 	Lateness func() time.Duration
+	// MemoryLimit returns the limit that this node reports to the leader, in bytes; nil or 0: it is unknown.
+	MemoryLimit func() int64
 	// SpareDescriptors returns an error if this process has run out of file descriptors; nil: it never does.
 	SpareDescriptors func() error
 	// Clock measures leases; nil is the machine's.

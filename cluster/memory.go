@@ -10,9 +10,6 @@ import (
 // state that it can load, but a dead voter must not block changes forever.
 const memoryLimitLife = 10 * time.Minute
 
-// SetMemoryLimit sets the limit that this node reports to the leader, in bytes. 0 is unknown.
-func (c *Cluster) SetMemoryLimit(bytes int64) { c.memoryLimit.Store(bytes) }
-
 // SmallestVoter returns the name and the memory limit of the smallest other voter, or 0 if no limit is known. It reads
 // the latest overview of any leader, so that an election does not lift the limit.
 func (c *Cluster) SmallestVoter() (name string, limit int64) {

@@ -145,7 +145,10 @@ func (s Status) compareLog(other Status) int {
 
 func (c *Cluster) ownStatus() Status {
 	s := Status{Index: c.index(), Term: c.raft.CurrentTerm(), LastIndex: c.raft.LastIndex(), LastTerm: c.lastLogTerm(), LastContact: -1, Uncallable: c.reachability.leaderUncallable().Milliseconds(), DiskStalled: c.DiskStalled().Milliseconds(), Level: c.cfg.Level}
-	s.Closing, s.MemoryLimit = c.ctx.Err() != nil, c.memoryLimit.Load()
+	s.Closing = c.ctx.Err() != nil
+	if c.cfg.MemoryLimit != nil {
+		s.MemoryLimit = c.cfg.MemoryLimit()
+	}
 	s.Disk, s.Lateness, s.Fault = c.disk.speed(), c.lateness(), c.faults.problem()
 	s.Occupied = c.shim.Busy() || c.shim.SnapshotArrivedWithin(stalledAfter*c.timing.Heartbeat)
 	switch heard := c.raft.LastContact(); {

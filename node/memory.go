@@ -48,7 +48,6 @@ func (n *Node) watchMemory() {
 		}
 		state := n.state.Current()
 		r := n.memory.Measure(state.Size())
-		n.cluster.SetMemoryLimit(n.memory.Enforced())
 		switch code := r.Warning("").Code; code {
 		case logged:
 		case "":

@@ -401,12 +401,12 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 
 		OtherCluster:     n.metOtherCluster,
 		Lateness:         func() time.Duration { return n.gate.Lateness().Recent },
+		MemoryLimit:      n.memory.Enforced,
 		SpareDescriptors: spareDescriptors,
 	})
 	if err != nil {
 		return err
 	}
-	n.cluster.SetMemoryLimit(n.memory.Enforced())
 	n.recordLeases()
 	n.adapter.cluster.Store(n.cluster)
 	close(n.adapter.opened)
