@@ -199,7 +199,8 @@ func TestFaultsTheLogOutgrowsItsMappingOnAReadOnlyDisk(t *testing.T) {
 	}
 
 	// Only a new mount makes an aborted ext4 writable, so the node must keep no file open during its pauses.
-	p.unmount(t)
+	c.eventually("the disk is unmounted", func(context.Context) error { return syscall.Unmount(p.dataDir(), 0) })
+	p.waitForFreeDisk(t)
 	p.mount(t, "loop")
 	c.waitGreen(p)
 	if now, err := c.voterID(t.Context(), p); now != id || logged(p, passed) != 1 {
@@ -262,17 +263,19 @@ func (p *process) mount(t *testing.T, options string) {
 func (p *process) mountAgain(t *testing.T, options string) {
 	t.Helper()
 	for _, options := range []string{"loop", options} {
-		p.unmount(t)
+		if out, err := exec.Command("umount", p.dataDir()).CombinedOutput(); err != nil {
+			t.Fatalf("umount: %v: %s", err, out)
+		}
+		p.waitForFreeDisk(t)
 		p.mount(t, options)
 	}
 }
 
-// unmount waits until the kernel has released the disk of ownDisk. A container that starts meanwhile briefly has a
-// copy of every mount, and the next mount would then reuse the aborted file system.
-func (p *process) unmount(t *testing.T) {
+// waitForFreeDisk waits until the kernel has released the unmounted disk of ownDisk. A container that starts meanwhile
+// briefly has a copy of every mount, and the next mount would then reuse the aborted file system.
+func (p *process) waitForFreeDisk(t *testing.T) {
 	t.Helper()
-	testkit.Eventually(t, "the disk to be unmounted", func() bool { return syscall.Unmount(p.dataDir(), 0) == nil })
-	testkit.Eventually(t, "its loop device to be free", func() bool {
+	testkit.Eventually(t, "the loop device to be free", func() bool {
 		devices, err := exec.Command("losetup", "--associated", filepath.Join(p.dir, "disk")).CombinedOutput()
 		if err != nil {
 			t.Fatalf("losetup: %v: %s", err, devices)
