@@ -8,8 +8,11 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/fsm"
 	"jeton/internal/clustersettings"
 	"jeton/internal/testing/servicetest"
+	"jeton/security"
+	"jeton/security/account"
 )
 
 // texts are new values of settings, as name=value; a name alone resets it.
@@ -286,5 +289,37 @@ func TestARepeatedChangeOfSettingsThatLosesItsLeaderIsUnknown(t *testing.T) {
 	_, err := n.PutClusterSettings(t.Context(), n.operator, texts("auth.lease=3s"))
 	if !errors.Is(err, peer.ErrOutcomeUnknown) {
 		t.Errorf("%v", err)
+	}
+}
+
+// The operation authorizes twice: for any setting, and then for the settings of tokens.
+func TestASettingOfTokensNeedsBothPrivilegesUntilItIsProposed(t *testing.T) {
+	roles := map[string]string{
+		"settings": `["` + account.ActionPutClusterSettings + `"]`,
+		"tokens":   `["` + account.ActionPutTokenSettings + `","manage_security"]`,
+	}
+	for withdrawn, remains := range map[string]string{
+		"settings": `["monitor"]`,
+		"tokens":   `["` + account.ActionPutTokenSettings + `"]`,
+	} {
+		t.Run("without "+withdrawn, func(t *testing.T) {
+			n := oneNode(t)
+			putRole := func(name, cluster string) {
+				n.propose(&fsm.PutRole{Role: fsm.Role{Name: name, Descriptor: []byte(`{"cluster":` + cluster + `}`)}})
+			}
+			for name, cluster := range roles {
+				putRole(name, cluster)
+			}
+			ann, entries := n.user("ann", "settings", "tokens"), -1
+			n.Audited.AfterGranting(account.ActionPutTokenSettings, func() {
+				putRole(withdrawn, remains)
+				entries = n.World.Entries()
+			})
+			ctx := security.WithRequest(t.Context(), &security.Request{ID: "r1"})
+			_, err := n.PutClusterSettings(ctx, ann, texts("service_token.max_lifetime=30d"))
+			if _, refused := errors.AsType[*security.PermissionError](err); !refused || n.World.Entries() != entries {
+				t.Errorf("got %v and %d log entries, want a refusal and %d", err, n.World.Entries(), entries)
+			}
+		})
 	}
 }

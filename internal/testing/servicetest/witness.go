@@ -17,6 +17,16 @@ type Witness struct {
 
 	mu     sync.Mutex
 	events []audit.Event
+	// awaited is the action after whose next grant then runs.
+	awaited string
+	then    func()
+}
+
+// AfterGranting runs f once, as soon as a caller has been granted the action. The caller's operation waits for f.
+func (w *Witness) AfterGranting(action string, f func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.awaited, w.then = action, f
 }
 
 // Wants implements security.Auditor.
@@ -32,9 +42,20 @@ func (w *Witness) Record(e audit.Event) {
 		w.world.T.Error(err)
 	}
 	_, _ = w.world.Write(append(text, '\n'))
+	if then := w.add(e); then != nil {
+		then()
+	}
+}
+
+// add stores the event, and returns the function that has waited for it, if any.
+func (w *Witness) add(e audit.Event) (then func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.events = append(w.events, e)
+	if e.Kind == audit.AccessGranted && e.Action == w.awaited {
+		then, w.then = w.then, nil
+	}
+	return then
 }
 
 // Recorded returns the events since its last call, each in a few words.
