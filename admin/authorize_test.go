@@ -219,7 +219,6 @@ var withoutIdentity = map[string]string{
 	"RecordVoting":         "the leader records what it is about to do",
 	"RaiseLevel":           "the leader records what the members reported",
 	"SettleSettings":       "the leader records that a time has passed",
-	"BeginCARotation":      "a step of operations that have authorized the caller",
 	"AdvanceCARotation":    "the leader takes the next step",
 	"DropAbandonedRestore": "the leader drops an abandoned restore",
 	"CreateLocalJoinToken": "the program that runs the node",

@@ -28,7 +28,7 @@ func (s *Service) SaveBackup(ctx context.Context, who security.Identity, passphr
 		return nil, err
 	}
 	s.logger.Info("saving a backup", "by", who.Username)
-	b, err := s.SaveLocalBackup(ctx, passphrase)
+	b, err := s.saveBackup(ctx, who, passphrase)
 	if err != nil {
 		s.logger.Warn("cannot save a backup", "by", who.Username, "error", err)
 		return nil, err
@@ -55,6 +55,10 @@ func (b loggedBackup) WriteTo(w io.Writer) (int64, error) {
 
 // SaveLocalBackup is SaveBackup for the program that runs this node in its own process.
 func (s *Service) SaveLocalBackup(ctx context.Context, passphrase token.Secret) (backup.Backup, error) {
+	return s.saveBackup(ctx, security.Identity{}, passphrase)
+}
+
+func (s *Service) saveBackup(ctx context.Context, who security.Identity, passphrase token.Secret) (backup.Backup, error) {
 	state, err := s.security.Fresh(ctx)
 	if err != nil {
 		return backup.Backup{}, err
@@ -77,7 +81,7 @@ func (s *Service) SaveLocalBackup(ctx context.Context, passphrase token.Secret) 
 		Name: "save_backup", Path: []string{"create", "backup"}, Outcome: audit.Success,
 		// With the CA's key one can sign certificates for nodes.
 		Fields: []audit.Field{{Name: "index", Value: b.State.Index()}, {Name: "ca_key", Value: b.Key != nil}},
-	})
+	}, who)
 	return b, nil
 }
 
@@ -109,6 +113,6 @@ func (s *Service) DropAbandonedRestore(ctx context.Context) error {
 	if !there || s.now().Sub(time.UnixMilli(staging.Now)).Abs() < abandonedAfter {
 		return nil
 	}
-	_, _, err := s.security.Propose(ctx, &fsm.DropRestore{Stage: staging.ID, Chunks: staging.Chunks})
+	_, _, err := s.asNode.Propose(ctx, &fsm.DropRestore{Stage: staging.ID, Chunks: staging.Chunks})
 	return err
 }

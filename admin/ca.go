@@ -30,7 +30,8 @@ import (
 // waits for a call without hold. RotateCA returns before the rotation has ended; see
 // CAStatus.
 func (s *Service) RotateCA(ctx context.Context, who security.Identity, hold bool) error {
-	if err := s.security.Authorize(ctx, who, account.ActionRotateCA); err != nil {
+	perm, err := s.security.AuthorizeChange(ctx, who, account.ActionRotateCA)
+	if err != nil {
 		return err
 	}
 	state, err := s.security.Fresh(ctx)
@@ -44,26 +45,22 @@ func (s *Service) RotateCA(ctx context.Context, who security.Identity, hold bool
 			return err
 		}
 		s.logger.Info("starting to replace the cluster's CA", "by", who.Username)
-		return s.beginCARotation(ctx, ca, hold)
+		return s.beginCARotation(ctx, perm, ca, hold)
 	case r.Held && !hold:
-		return s.releaseCARotation(ctx, r.Fingerprint)
+		return s.releaseCARotation(ctx, perm, r.Fingerprint)
 	}
 	return nil
 }
 
-// BeginCARotation starts replacing the cluster's CA with the given one. It returns before
+// beginCARotation starts replacing the cluster's CA with the given one. It returns before
 // the rotation has ended. It changes nothing if the rotation was already started or the
 // CA is the present one.
-func (s *Service) BeginCARotation(ctx context.Context, ca fsm.CA) error {
-	return s.beginCARotation(ctx, ca, false)
-}
-
-func (s *Service) beginCARotation(ctx context.Context, ca fsm.CA, held bool) error {
+func (s *Service) beginCARotation(ctx context.Context, perm security.Permission, ca fsm.CA, held bool) error {
 	fingerprint, err := checkCA(ca, s.now())
 	if err != nil {
 		return &NodeError{NodeInvalid, "the CA cannot take over: " + err.Error()}
 	}
-	code, _, err := s.security.Propose(ctx, &fsm.BeginCARotation{CA: ca, Fingerprint: fingerprint, Held: held})
+	code, _, err := perm.Propose(ctx, &fsm.BeginCARotation{CA: ca, Fingerprint: fingerprint, Held: held})
 	switch {
 	case err != nil:
 		return err
@@ -80,8 +77,8 @@ func (s *Service) beginCARotation(ctx context.Context, ca fsm.CA, held bool) err
 	return fmt.Errorf("unexpected outcome %q", code)
 }
 
-func (s *Service) releaseCARotation(ctx context.Context, fingerprint string) error {
-	code, _, err := s.security.Propose(ctx, &fsm.ReleaseCARotation{Fingerprint: fingerprint})
+func (s *Service) releaseCARotation(ctx context.Context, perm security.Permission, fingerprint string) error {
+	code, _, err := perm.Propose(ctx, &fsm.ReleaseCARotation{Fingerprint: fingerprint})
 	if err == nil && code == fsm.OK {
 		s.logger.Info("continuing the rotation of the cluster's CA", "fingerprint", fingerprint)
 	}
@@ -104,7 +101,7 @@ func (s *Service) AdvanceCARotation(ctx context.Context) error {
 	if r.Next == nil {
 		done = "the cluster's CA was replaced, and the previous one is no longer trusted; give clients the new certificate, which `jeton ca cert` prints, and reload the gateways"
 	}
-	code, _, err := s.security.Propose(ctx, step)
+	code, _, err := s.asNode.Propose(ctx, step)
 	if err == nil && code == fsm.OK {
 		s.logger.Info(done, "fingerprint", r.Fingerprint)
 	}

@@ -181,7 +181,7 @@ func TestAGivenCAMustBeOneThatCanSign(t *testing.T) {
 		"specifies an incompatible key usage":             w.certify(purpose),
 		"unhandled critical extension":                    w.certify(critical),
 	} {
-		err := n.BeginCARotation(t.Context(), ca)
+		err := n.beginCARotation(t.Context(), n.asNode, ca, false)
 		var refused *NodeError
 		if !errors.As(err, &refused) || refused.Kind != NodeInvalid || !strings.Contains(refused.Reason, want) {
 			t.Errorf("refused with %v, want %s", err, want)
@@ -189,12 +189,12 @@ func TestAGivenCAMustBeOneThatCanSign(t *testing.T) {
 	}
 	n.Log.ExpectTrips(0, 0)
 	for range 2 {
-		if err := n.BeginCARotation(t.Context(), good); err != nil {
+		if err := n.beginCARotation(t.Context(), n.asNode, good, false); err != nil {
 			t.Errorf("a good one: %v", err)
 		}
 	}
 	var refused *NodeError
-	if err := n.BeginCARotation(t.Context(), w.newCA("z")); !errors.As(err, &refused) || refused.Kind != NodeConflict {
+	if err := n.beginCARotation(t.Context(), n.asNode, w.newCA("z"), false); !errors.As(err, &refused) || refused.Kind != NodeConflict {
 		t.Errorf("a second rotation beside the first: %v", err)
 	}
 }

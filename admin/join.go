@@ -35,7 +35,7 @@ func (s *Service) BootstrapCluster(ctx context.Context, f Bootstrap) (created bo
 	if err != nil {
 		return false, err
 	}
-	code, _, err := s.security.Propose(ctx, &fsm.BootstrapCluster{
+	code, _, err := s.asNode.Propose(ctx, &fsm.BootstrapCluster{
 		Cluster: fsm.Cluster{UUID: f.UUID, Name: f.Name},
 		CA:      f.CA,
 		User:    fsm.User{Name: security.ReservedUser, Password: fsm.Sensitive(hash.Text())},
@@ -67,20 +67,21 @@ const (
 
 // CreateJoinToken creates a token that lets one node join; ttl 0 means 24 h.
 func (s *Service) CreateJoinToken(ctx context.Context, who security.Identity, ttl time.Duration) (JoinToken, error) {
-	if err := s.security.Authorize(ctx, who, account.ActionCreateJoinToken); err != nil {
+	perm, err := s.security.AuthorizeChange(ctx, who, account.ActionCreateJoinToken)
+	if err != nil {
 		return JoinToken{}, err
 	}
-	return s.createJoinToken(ctx, security.JoinTokenOf(who), ttl)
+	return s.createJoinToken(ctx, perm, security.JoinTokenOf(who), ttl)
 }
 
 // CreateLocalJoinToken is CreateJoinToken for the program that runs this node in its own
 // process, which needs no credentials.
 func (s *Service) CreateLocalJoinToken(ctx context.Context) (JoinToken, error) {
-	return s.createJoinToken(ctx, fsm.JoinToken{Creator: fsm.Creator{Principal: "_local", Realm: security.RealmLocal}}, 0)
+	return s.createJoinToken(ctx, s.asNode, fsm.JoinToken{Creator: fsm.Creator{Principal: "_local", Realm: security.RealmLocal}}, 0)
 }
 
 // createJoinToken completes and proposes a token that has its creator.
-func (s *Service) createJoinToken(ctx context.Context, t fsm.JoinToken, ttl time.Duration) (JoinToken, error) {
+func (s *Service) createJoinToken(ctx context.Context, perm security.Permission, t fsm.JoinToken, ttl time.Duration) (JoinToken, error) {
 	if ttl == 0 {
 		ttl = defaultJoinTTL
 	}
@@ -89,7 +90,7 @@ func (s *Service) createJoinToken(ctx context.Context, t fsm.JoinToken, ttl time
 	}
 	now, secret := s.now(), token.NewSecret()
 	t.ID, t.Hash, t.Expires = token.NewName(), fsm.Sensitive(token.HashFast(secret).Text()), now.Add(ttl).UnixMilli()
-	code, _, err := s.security.Propose(ctx, &fsm.CreateJoinToken{Token: t, Now: s.reached().UnixMilli()})
+	code, _, err := perm.Propose(ctx, &fsm.CreateJoinToken{Token: t, Now: s.reached().UnixMilli()})
 	if err != nil {
 		return JoinToken{}, err
 	}
@@ -197,7 +198,7 @@ func (s *Service) CheckSeededNode(ctx context.Context, m peer.Node) error {
 }
 
 func (s *Service) proposeMember(ctx context.Context, c fsm.Command, m peer.Node) error {
-	code, _, err := s.security.Propose(ctx, c)
+	code, _, err := s.asNode.Propose(ctx, c)
 	if err != nil {
 		return err
 	}

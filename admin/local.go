@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"jeton/cluster/peer"
+	"jeton/security"
 )
 
 // LocalNodes is Nodes for the program that runs this node, which has no identity.
@@ -11,5 +12,5 @@ func (s *Service) LocalNodes(ctx context.Context) []Node { return s.nodes(ctx).N
 
 // LocalRemoveNode is RemoveNode for the program that runs this node, which has no identity.
 func (s *Service) LocalRemoveNode(ctx context.Context, n peer.Node) error {
-	return s.auditRemoval(ctx, "remove_node", n, func() error { return s.peers.Remove(ctx, n.ID) })
+	return s.auditRemoval(ctx, security.Identity{}, "remove_node", n, func() error { return s.peers.Remove(ctx, n.ID) })
 }

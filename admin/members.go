@@ -24,7 +24,7 @@ func (s *Service) RemoveNode(ctx context.Context, who security.Identity, name st
 		return err
 	}
 	s.logger.InfoContext(ctx, "removing "+m.Name+" from the cluster", "id", m.ID, "by", who.Username)
-	return s.auditRemoval(ctx, "remove_node", m.Node, func() error {
+	return s.auditRemoval(ctx, who, "remove_node", m.Node, func() error {
 		return s.security.Removing(ctx, m.ID, func() error { return s.peers.Remove(ctx, m.ID) })
 	})
 }
@@ -35,7 +35,7 @@ func (s *Service) Leave(ctx context.Context, who security.Identity) error {
 		return err
 	}
 	self := s.peers.Self()
-	return s.auditRemoval(ctx, "leave_node", self.Node, func() error {
+	return s.auditRemoval(ctx, who, "leave_node", self.Node, func() error {
 		return s.security.Removing(ctx, self.ID, func() error { return s.peers.Leave(ctx) })
 	})
 }
@@ -54,7 +54,7 @@ func (s *Service) TransferLeadership(ctx context.Context, who security.Identity,
 		}
 	}
 	err := s.peers.TransferLeadership(ctx, m.ID)
-	s.auditNode(ctx, "transfer_leadership", []string{"change", "leadership", "node"}, m.Node, err)
+	s.auditNode(ctx, who, "transfer_leadership", []string{"change", "leadership", "node"}, m.Node, err)
 	return err
 }
 
@@ -83,7 +83,7 @@ func (s *Service) setVoting(ctx context.Context, who security.Identity, action, 
 	if vote {
 		change = "promote"
 	}
-	s.auditNode(ctx, change+"_node", []string{"change", change, "node"}, m.Node, err)
+	s.auditNode(ctx, who, change+"_node", []string{"change", change, "node"}, m.Node, err)
 	return err
 }
 
@@ -108,8 +108,8 @@ func (s *Service) memberNamed(name string) (peer.Member, error) {
 }
 
 // auditNode records a change of the cluster's members that was asked for here, unless it was
-// refused. Other changes are commands, which security.Service.Propose records.
-func (s *Service) auditNode(ctx context.Context, name string, path []string, n peer.Node, err error) {
+// refused. Other changes are commands, which their proposal records.
+func (s *Service) auditNode(ctx context.Context, who security.Identity, name string, path []string, n peer.Node, err error) {
 	c := audit.Change{Name: name, Path: path, Outcome: audit.Success}
 	switch {
 	case errors.Is(err, peer.ErrOutcomeUnknown):
@@ -120,14 +120,14 @@ func (s *Service) auditNode(ctx context.Context, name string, path []string, n p
 	if n.ID != "" {
 		c.Fields = []audit.Field{{Name: "id", Value: n.ID}, {Name: "name", Value: cmp.Or(n.Name, n.ID)}}
 	}
-	s.security.AuditChange(ctx, c)
+	s.security.AuditChange(ctx, c, who)
 }
 
 // auditRemoval runs remove, and records the removal as soon as the node's id is retired. That cannot be undone, and
 // remove may then still wait for the lease of an unreachable member.
-func (s *Service) auditRemoval(ctx context.Context, name string, n peer.Node, remove func() error) error {
+func (s *Service) auditRemoval(ctx context.Context, who security.Identity, name string, n peer.Node, remove func() error) error {
 	var once sync.Once
-	record := func(err error) { once.Do(func() { s.auditNode(ctx, name, []string{"delete", "node"}, n, err) }) }
+	record := func(err error) { once.Do(func() { s.auditNode(ctx, who, name, []string{"delete", "node"}, n, err) }) }
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() {
@@ -145,7 +145,7 @@ func (s *Service) auditRemoval(ctx context.Context, name string, n peer.Node, re
 
 // RecordVoting records whether a member is to vote. The leader calls it, for its term.
 func (s *Service) RecordVoting(ctx context.Context, term uint64, id string, vote bool) error {
-	code, _, err := s.security.ProposeIn(ctx, term, &fsm.SetMemberVoting{ID: id, Voting: vote})
+	code, _, err := s.asNode.ProposeIn(ctx, term, &fsm.SetMemberVoting{ID: id, Voting: vote})
 	switch {
 	case err != nil:
 		return err
@@ -160,7 +160,7 @@ func (s *Service) RecordVoting(ctx context.Context, term uint64, id string, vote
 
 // RetireNode records that an id must never be used again. The leader calls it, for its term.
 func (s *Service) RetireNode(ctx context.Context, term uint64, id string) error {
-	_, _, err := s.security.ProposeIn(ctx, term, &fsm.RemoveMember{ID: id, Now: s.tenureTime()})
+	_, _, err := s.asNode.ProposeIn(ctx, term, &fsm.RemoveMember{ID: id, Now: s.tenureTime()})
 	return err
 }
 
@@ -194,7 +194,7 @@ func (s *Service) RaiseLevel(ctx context.Context, level int, members []string) e
 	if level <= s.state.Current().Level() {
 		return nil
 	}
-	code, _, err := s.security.Propose(ctx, &fsm.RaiseLevel{Level: level, Members: members})
+	code, _, err := s.asNode.Propose(ctx, &fsm.RaiseLevel{Level: level, Members: members})
 	if code == fsm.OK {
 		s.logger.Info("the cluster uses a new feature level, which every member supports", "level", level)
 	}

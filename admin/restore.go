@@ -69,7 +69,8 @@ func (e *RestoreError) Unwrap() error { return e.Err }
 // and one entry, which waits like every revocation, then puts them into effect. Before
 // that entry nothing changes. A restore with the id of the last one is not repeated.
 func (s *Service) RestoreBackup(ctx context.Context, who security.Identity, r RestoreRequest) (RestoreReport, error) {
-	if err := s.security.Authorize(ctx, who, account.ActionRestoreBackup); err != nil {
+	perm, err := s.security.AuthorizeChange(ctx, who, account.ActionRestoreBackup)
+	if err != nil {
 		return RestoreReport{}, err
 	}
 	if err := s.security.CheckTLS("restore backup"); err != nil {
@@ -93,10 +94,10 @@ func (s *Service) RestoreBackup(ctx context.Context, who security.Identity, r Re
 		return RestoreReport{}, err
 	}
 	if done := state.Restored(); done != nil && done.ID == r.ID && !r.DryRun {
-		return s.restoredBefore(ctx, who, r, done)
+		return s.restoredBefore(ctx, perm, r, done)
 	}
 	s.logger.Info("restoring a backup", "id", r.ID, "by", who.Username, "bring_back", r.BringBack, "dry_run", r.DryRun)
-	report, err := s.restore(ctx, who, r)
+	report, err := s.restore(ctx, perm, r)
 	if err != nil {
 		s.logger.Warn("a restore ended with an error", "id", r.ID, "error", err)
 	}
@@ -111,7 +112,7 @@ const retryWindow = time.Hour
 // restoredBefore returns the report of a finished restore, once every member has applied it.
 // It also retries what follows the log entry: the settings and, if the request has a passphrase,
 // the rotation to the backup's CA.
-func (s *Service) restoredBefore(ctx context.Context, who security.Identity, r RestoreRequest, done *fsm.Restored) (RestoreReport, error) {
+func (s *Service) restoredBefore(ctx context.Context, perm security.Permission, r RestoreRequest, done *fsm.Restored) (RestoreReport, error) {
 	in, err := backup.NewReader(r.Body)
 	if err != nil {
 		return RestoreReport{}, backupError(err)
@@ -131,22 +132,22 @@ func (s *Service) restoredBefore(ctx context.Context, who security.Identity, r R
 	}
 	// The first attempt may have ended before its revocations reached every member. This
 	// command changes nothing, but waits for them.
-	again := staging{service: s, commit: &fsm.CommitRestore{ID: done.ID, By: done.By, Source: done.Source, BringBack: done.BringBack}}
+	again := staging{service: s, perm: perm, commit: &fsm.CommitRestore{ID: done.ID, By: done.By, Source: done.Source, BringBack: done.BringBack}}
 	report, err := again.switchOver(ctx)
 	if errors.Is(err, errOtherRestore) { // it followed this one, and did not prevent it
 		return RestoreReport{}, &RestoreError{ID: r.ID, Err: peer.ErrOutcomeUnknown}
 	}
 	// Much later, a setting that is unset was reset on purpose.
 	if err == nil && r.BringBack == done.BringBack && s.now().Sub(time.UnixMilli(done.At)) < retryWindow {
-		s.takeSettings(ctx, who, in.ClusterSettings(), &report)
+		s.takeSettings(ctx, perm, in.ClusterSettings(), &report)
 	}
 	if err == nil && ca != nil {
-		report.CA = s.followCA(ctx, in.CA(), ca, report)
+		report.CA = s.followCA(ctx, perm, in.CA(), ca, report)
 	}
 	return report, err
 }
 
-func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreRequest) (report RestoreReport, err error) {
+func (s *Service) restore(ctx context.Context, perm security.Permission, r RestoreRequest) (report RestoreReport, err error) {
 	body := &upload{from: r.Body, size: r.Size, disk: s.disk}
 	defer body.close()
 	in, err := backup.NewReader(body)
@@ -157,8 +158,8 @@ func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreR
 	if err != nil {
 		return report, backupError(err)
 	}
-	st := staging{service: s, upload: body, commit: &fsm.CommitRestore{
-		ID: r.ID, Stage: rand.Text(), By: who.Creator(), Source: in.Meta().BackupSource, Records: in.Meta().Counts,
+	st := staging{service: s, perm: perm, upload: body, commit: &fsm.CommitRestore{
+		ID: r.ID, Stage: rand.Text(), By: perm.Caller().Creator(), Source: in.Meta().BackupSource, Records: in.Meta().Counts,
 		BringBack: r.BringBack, Reserved: security.ReservedUser,
 	}}
 	if st.returnsAll, err = s.beginReview(ctx, st.commit, r.Confirmed); err != nil {
@@ -167,7 +168,7 @@ func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreR
 	// The first chunk would drop an unfinished restore too, but its memory must count as
 	// free before that.
 	if left, there := s.state.Current().Staging(); there {
-		if _, _, err := s.security.Propose(ctx, &fsm.DropRestore{Stage: left.ID}); err != nil {
+		if _, _, err := perm.Propose(ctx, &fsm.DropRestore{Stage: left.ID}); err != nil {
 			return report, withoutEffect(err)
 		}
 	}
@@ -180,9 +181,10 @@ func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreR
 	if !st.returnsAll {
 		st.commit.Review.Take, st.commit.Review.Keep = security.ReviewDifferences(ctx, s.state.Current(), st.commit.Stage)
 	}
+	completing := perm.Irrevocable() // the restored state may not have the caller
 	return st.finish(ctx, r, func(report *RestoreReport) {
-		s.takeSettings(ctx, who, in.ClusterSettings(), report)
-		report.CA = s.followCA(ctx, in.CA(), ca, *report)
+		s.takeSettings(ctx, completing, in.ClusterSettings(), report)
+		report.CA = s.followCA(ctx, completing, in.CA(), ca, *report)
 	})
 }
 
@@ -198,7 +200,6 @@ func (st *staging) finish(ctx context.Context, r RestoreRequest, complete func(*
 	}
 	report, err := st.switchOver(ctx)
 	if err == nil {
-		security.CompleteAnyway(ctx) // the restored state may not have the caller
 		complete(&report)
 	}
 	return report, err
@@ -206,7 +207,7 @@ func (st *staging) finish(ctx context.Context, r RestoreRequest, complete func(*
 
 func (st *staging) switchOver(ctx context.Context) (RestoreReport, error) {
 	before := st.service.state.Current()
-	code, again, err := st.service.security.Propose(ctx, st.commit)
+	code, again, err := st.perm.Propose(ctx, st.commit)
 	if err == nil && code != fsm.Exists {
 		if err = st.refused(code, again); err != nil && !again {
 			st.drop(ctx)
@@ -297,7 +298,7 @@ func (s *Service) openCA(ca backup.CA, passphrase token.Secret) (*fsm.CA, error)
 // and the backup's have a common ancestor, that CA may have been replaced on purpose, so
 // it returns only with BringBack, like everything that was revoked. The restore has
 // already taken effect, so an error is only reported; the same request can be repeated.
-func (s *Service) followCA(ctx context.Context, of backup.CA, opened *fsm.CA, done RestoreReport) RestoredCA {
+func (s *Service) followCA(ctx context.Context, perm security.Permission, of backup.CA, opened *fsm.CA, done RestoreReport) RestoredCA {
 	present := s.state.Current().CA()
 	switch {
 	case present != nil && present.Certificate == of.Certificate:
@@ -309,7 +310,7 @@ func (s *Service) followCA(ctx context.Context, of backup.CA, opened *fsm.CA, do
 	case done.DryRun:
 		return CAWouldRotate
 	}
-	if err := s.BeginCARotation(ctx, *opened); err != nil {
+	if err := s.beginCARotation(ctx, perm, *opened, false); err != nil {
 		s.logger.Error("cannot start the rotation to the CA of a backup", "error", err)
 		return CARotationFailed
 	}

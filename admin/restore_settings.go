@@ -12,7 +12,7 @@ import (
 // takeSettings gives the settings that are unset the backup's values, and adds them to the report. Unlike the
 // settings of tokens, which the restore's log entry takes, these need an ordinary change: it waits for answers
 // under the earlier settings. The restore has already taken effect, so an error is only reported.
-func (s *Service) takeSettings(ctx context.Context, who security.Identity, values map[string]string, report *RestoreReport) {
+func (s *Service) takeSettings(ctx context.Context, perm security.Permission, values map[string]string, report *RestoreReport) {
 	if !report.Foreign && !report.BringBack {
 		return // a setting that is unset here was reset on purpose
 	}
@@ -24,7 +24,7 @@ func (s *Service) takeSettings(ctx context.Context, who security.Identity, value
 			report.listSetting(fsm.StaysAsIs, present.Name)
 		default:
 			what := fsm.Overwritten
-			if err := s.takeSetting(ctx, who, present.Name, value, report.DryRun); err != nil {
+			if err := s.takeSetting(ctx, perm, present.Name, value, report.DryRun); err != nil {
 				s.logger.Warn("cannot take a setting of a backup", "setting", present.Name, "value", value, "error", err)
 				what = fsm.NotRestored
 			}
@@ -33,7 +33,7 @@ func (s *Service) takeSettings(ctx context.Context, who security.Identity, value
 	}
 }
 
-func (s *Service) takeSetting(ctx context.Context, who security.Identity, name, value string, dryRun bool) error {
+func (s *Service) takeSetting(ctx context.Context, perm security.Permission, name, value string, dryRun bool) error {
 	change, _, err := clustersettings.Parse(map[string]*string{name: &value})
 	if err != nil {
 		return err
@@ -41,7 +41,7 @@ func (s *Service) takeSetting(ctx context.Context, who security.Identity, name, 
 	if err := s.checkNewMistakes(change); err != nil || dryRun {
 		return err
 	}
-	return s.putSettings(ctx, who, change)
+	return s.putSettings(ctx, perm, change)
 }
 
 // listSetting copies what it changes, because the report shares its listings with the state.

@@ -58,6 +58,7 @@ type Config struct {
 // Service runs the cluster; see the package comment.
 type Service struct {
 	security     *security.Service
+	asNode       security.Permission // for the operations without a caller
 	peers        Peers
 	state        *fsm.Machine
 	hashing      token.Algorithm
@@ -98,6 +99,7 @@ func New(c Config) *Service {
 	}
 	return &Service{
 		security:     c.Security,
+		asNode:       c.Security.AsNode(),
 		peers:        c.Peers,
 		state:        c.State,
 		hashing:      c.PasswordHashing,

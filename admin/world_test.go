@@ -139,7 +139,7 @@ func (n *node) bootstrapWith(password token.Secret) {
 // propose proposes a command without an operation.
 func (n *node) propose(c fsm.Command) {
 	n.world.T.Helper()
-	code, _, err := n.security.Propose(n.world.T.Context(), c)
+	code, _, err := n.security.AsNode().Propose(n.world.T.Context(), c)
 	if err != nil || code != fsm.OK && code != fsm.Replaced {
 		n.world.T.Fatalf("%T: outcome %q, %v", c, code, err)
 	}

@@ -268,10 +268,7 @@ func withCaller(ctx context.Context) context.Context {
 	if !ok {
 		return ctx
 	}
-	ctx = security.WithRequest(ctx, &security.Request{Member: caller.ID, Address: caller.Address})
-	// A member needs no privilege. Package admin checks the token or secret of a node that joins.
-	security.CompleteAnyway(ctx)
-	return ctx
+	return security.WithRequest(ctx, &security.Request{Member: caller.ID, Address: caller.Address})
 }
 
 // proposing records an entry that another member forwarded to this one in the audit log.

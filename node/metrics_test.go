@@ -247,22 +247,22 @@ func everythingMeasured(t *testing.T) measurable {
 	t.Helper()
 	n := realNode(t)
 	// The issuer lacks the consent for its address, so the node connects to nothing.
-	if _, _, err := n.security.Propose(t.Context(), &fsm.PutIssuer{Issuer: fsm.Issuer{Name: "ci", ID: "1", URL: "https://127.0.0.1"}}); err != nil {
+	if _, _, err := n.security.AsNode().Propose(t.Context(), &fsm.PutIssuer{Issuer: fsm.Issuer{Name: "ci", ID: "1", URL: "https://127.0.0.1"}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := n.security.Propose(t.Context(), &fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop/api"}}); err != nil {
+	if _, _, err := n.security.AsNode().Propose(t.Context(), &fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop/api"}}); err != nil {
 		t.Fatal(err)
 	}
 	now := time.Now().UnixMilli()
 	lost := &fsm.OutageGuard{Key: "shop/api/1", Service: "shop/api", Node: "gone", Outage: time.Hour.Milliseconds(), Vanished: now}
-	if _, _, err := n.security.Propose(t.Context(), &fsm.NoteOutages{Node: fsm.OutageNode{ID: "gone", Horizon: now}, Guard: lost}); err != nil {
+	if _, _, err := n.security.AsNode().Propose(t.Context(), &fsm.NoteOutages{Node: fsm.OutageNode{ID: "gone", Horizon: now}, Guard: lost}); err != nil {
 		t.Fatal(err)
 	}
 	service, marker := fsm.Record{Kind: fsm.ServiceKind, Name: "shop/api", Fields: fsm.Fields{JSON: []byte("{}")}}, fsm.GuardedService{Service: "shop/api"}
 	absent := marker
 	absent.Lost = true
 	for _, c := range []fsm.Command{&fsm.PutRecord{Record: service}, &fsm.MarkGuarded{Put: []fsm.GuardedService{marker, absent}}} {
-		if _, _, err := n.security.Propose(t.Context(), c); err != nil {
+		if _, _, err := n.security.AsNode().Propose(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -20,7 +20,7 @@ const worker = "apps/worker"
 func (n *node) role(name string, cluster ...string) {
 	n.world.T.Helper()
 	text := fmt.Sprintf(`{"cluster":["%s"]}`, strings.Join(cluster, `","`))
-	if _, _, err := n.Service.Propose(n.world.T.Context(), &fsm.PutRole{Role: fsm.Role{Name: name, Descriptor: []byte(text)}}); err != nil {
+	if _, _, err := n.AsNode().Propose(n.world.T.Context(), &fsm.PutRole{Role: fsm.Role{Name: name, Descriptor: []byte(text)}}); err != nil {
 		n.world.T.Fatal(err)
 	}
 }

@@ -93,7 +93,7 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 		"s.peers.SetVoting":          {"setVoting"},
 		"s.peers.TransferLeadership": {"TransferLeadership"},
 		"p.carryOut":                 {"propose", "endUnboundTokens"}, // which completes an audited change
-		"checkAction":                {"authorizeRead", "authorizeAgain"},
+		"checkAction":                {"Authorize", "authorizeAgain"},
 		"checkClaims":                {"authorizeClaim", "AuthorizeEarly", "authorizeAgain"},
 		"d.judge":                    {"checkClaims", "Permits", "creatorMayEnroll"}, // refuseEnrollment audits the last
 		"denied":                     {"checkAction", "checkClaims", "judge"},

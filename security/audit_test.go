@@ -51,7 +51,7 @@ func TestAChangeWithAnUnknownOutcomeIsAudited(t *testing.T) {
 	_, _ = n.tryCreate("elastic", "fleet-server", "token1")
 	n.Audited.Expect(
 		"access_granted elastic security/service_account/token/create",
-		" create_service_token create.service_token namespace=elastic service=fleet-server name=token1 unknown",
+		"elastic create_service_token create.service_token namespace=elastic service=fleet-server name=token1 unknown",
 	)
 }
 

@@ -15,6 +15,7 @@ import (
 type proposalEvent struct {
 	trail   *auditTrail
 	ctx     context.Context // of the request
+	perm    Permission
 	command fsm.Command
 	// forwarded: the member that was asked records the differences, which would cost the leader the work of all members.
 	forwarded bool
@@ -24,8 +25,8 @@ type proposalEvent struct {
 	recorded   bool
 }
 
-func (t *auditTrail) eventOf(ctx context.Context, c fsm.Command) *proposalEvent {
-	return &proposalEvent{trail: t, ctx: ctx, command: c}
+func (t *auditTrail) eventOf(ctx context.Context, perm Permission, c fsm.Command) *proposalEvent {
+	return &proposalEvent{trail: t, ctx: ctx, perm: perm, command: c}
 }
 
 // needsWatch reports whether see must watch the proposal. Other commands wait for nothing after their commit, and
@@ -79,8 +80,8 @@ func (e *proposalEvent) record(a fsm.Applied, again bool, err error) {
 			return
 		}
 		change.Outcome = outcome
-		e.trail.record(e.ctx, audit.SecurityConfigChange, r.lastCaller(), func(event *audit.Event) {
-			event.Change, event.Party = change, partyOf(r, e.command, change)
+		e.trail.record(e.ctx, audit.SecurityConfigChange, e.perm.who, func(event *audit.Event) {
+			event.Change, event.Party = change, partyOf(r, e.perm, e.command, change)
 			event.Restored = auditevent.RestoredBy(a.Before, a.After, e.command)
 			if !e.forwarded {
 				event.Differences = auditevent.Differences(a.Before, a.After, e.command)
@@ -106,7 +107,7 @@ func (s *Service) AuditProposal(ctx context.Context, entry []byte) (end func(err
 	if _, repeated := s.state.Outcome(p.ID); broken != nil || repeated {
 		return func(error) {}
 	}
-	event := s.audit.eventOf(ctx, p.Command)
+	event := s.audit.eventOf(ctx, Permission{}, p.Command)
 	event.forwarded = true
 	endEvent := event.watch(s.state, p.ID)
 	return func(err error) { _, _ = endEvent(err) } // the member that proposed reads the result from its own state

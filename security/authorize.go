@@ -9,27 +9,25 @@ import (
 	"jeton/security/internal/replica"
 )
 
-// Authorize is the first step of every operation, here and in package admin. Before it
-// refuses, it checks an up-to-date state, because a role must count here once any node has
-// acknowledged it. Errors: *PermissionError, ErrNoLeader if an up-to-date state is needed
-// and there is no leader.
+// Authorize is the first step of every operation that changes nothing. Before it refuses, it checks an up-to-date
+// state, because a role must count here once any node has acknowledged it. Errors: *PermissionError, ErrNoLeader if
+// an up-to-date state is needed and there is no leader.
 func (s *Service) Authorize(ctx context.Context, who Identity, action string) error {
-	err := s.authorizeRead(ctx, who, action)
-	if err == nil {
-		requestOf(ctx).allow(who, action)
-	}
-	return err
-}
-
-// authorizeRead is Authorize for an operation that proposes no change, so the request need not keep the identity.
-func (s *Service) authorizeRead(ctx context.Context, who Identity, action string) error {
 	request := requestOf(ctx)
 	var err error
-	if !who.May(action) || request != nil && request.HasBody {
+	if !who.May(action) || (request != nil && request.HasBody) {
 		err = checkAction(ctx, s.replica, who, action)
 	}
 	s.audit.access(ctx, who, action, err)
 	return err
+}
+
+// AuthorizeChange is Authorize for an operation that changes the state.
+func (s *Service) AuthorizeChange(ctx context.Context, who Identity, action string) (Permission, error) {
+	if err := s.Authorize(ctx, who, action); err != nil {
+		return Permission{}, err
+	}
+	return Permission{proposer: s.proposer, who: who, actions: []string{action}, visible: visible{all: true}}, nil
 }
 
 // AuthorizeEarly lets the server refuse a request before it reads the body; username is
@@ -49,11 +47,10 @@ func (s *Service) AuthorizeEarly(ctx context.Context, who Identity, username, ac
 	return err
 }
 
-// authorizeOwn replaces Authorize for a change of the caller's own credential, which needs no
-// privilege. The command must name that credential, so that it fails once the credential is invalid.
-func (s *Service) authorizeOwn(ctx context.Context, who Identity, action string) {
-	CompleteAnyway(ctx)
+// authorizeOwn is asHolder with the audit event of an authorization.
+func (s *Service) authorizeOwn(ctx context.Context, who Identity, action string) Permission {
 	s.audit.access(ctx, who, action, nil)
+	return s.asHolder(who)
 }
 
 // checkAction checks the caller's current credential and roles. They may have changed

@@ -757,8 +757,7 @@ var withoutIdentity = map[string]string{
 	"AuditWrongSecret":      "the node records a refused node",
 	"AuditWrongJoinToken":   "package admin records a refused node",
 	"AuditChange":           "a step of operations of package admin, which have authorized the caller",
-	"Propose":               "a step of such operations, and it checks their caller again",
-	"ProposeIn":             "a step of such operations, and it checks their caller again",
+	"AsNode": "the program that runs the node",
 	"Fresh":                 "a step of such operations",
 	"Now":                   "a step of such operations",
 	"CheckTLS":              "a step of such operations",
@@ -767,7 +766,7 @@ var withoutIdentity = map[string]string{
 }
 
 // Operations for which every caller has the privilege, which no privilege grants, or which take what is required.
-var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "ReportProxy", "RotateServiceRoots", "RotateServiceRoot", "Addresses", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
+var notInTable = []string{"Authorize", "AuthorizeChange", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "ReportProxy", "RotateServiceRoots", "RotateServiceRoot", "Addresses", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
 
 // Nothing may be looked at before the identity.
 func TestNoUseCaseForgetsTheCheck(t *testing.T) {

@@ -26,15 +26,15 @@ const maxLeakedTokens = 100
 
 // InspectValue says whose the tokens in a text are, of any kind. It does not count as a use of a token.
 func (s *Service) InspectValue(ctx context.Context, who Identity, text token.Secret) (token.Finding, error) {
-	visible, leak, err := s.searchLeak(ctx, who, text)
+	perm, leak, err := s.searchLeak(ctx, who, text)
 	if err != nil {
 		return token.Finding{}, err
 	}
-	all, err := s.findValues(ctx, visible, leak)
+	all, err := s.findValues(ctx, perm.Visible(), leak)
 	var missing []string
 	if slices.ContainsFunc(all, found.recordsUses) {
 		missing = s.gatherUses(ctx)
-		all, err = s.findValues(ctx, visible, leak)
+		all, err = s.findValues(ctx, perm.Visible(), leak)
 	}
 	if err != nil {
 		return token.Finding{}, err
@@ -65,13 +65,13 @@ func (s *Service) InspectValue(ctx context.Context, who Identity, text token.Sec
 // An access token is revoked alone, a refresh token with its grant, and the value before a rotation
 // without the current one. Unlike InspectValue, it does not wait for the uses of the last minute.
 func (s *Service) RevokeValue(ctx context.Context, who Identity, text token.Secret) (token.Finding, error) {
-	visible, leak, err := s.searchLeak(ctx, who, text)
+	perm, leak, err := s.searchLeak(ctx, who, text)
 	if err != nil {
 		return token.Finding{}, err
 	}
-	all, err := s.findValues(ctx, visible, leak)
+	all, err := s.findValues(ctx, perm.Visible(), leak)
 	if err == nil && !all[0].Found {
-		err = s.proposer.warnAboutUnknown(ctx)
+		err = perm.ConfirmUnknown(ctx)
 	}
 	if err != nil {
 		return token.Finding{}, err
@@ -79,7 +79,7 @@ func (s *Service) RevokeValue(ctx context.Context, who Identity, text token.Secr
 	// Once the caller's own credential is revoked, the caller can revoke nothing more.
 	slices.SortStableFunc(all, func(a, b found) int { return a.closenessTo(who) - b.closenessTo(who) })
 	for i := range all {
-		err = cmp.Or(err, all[i].revokeWithOthers(ctx, who, visible)) // a token that the caller may not revoke must not protect the rest
+		err = cmp.Or(err, all[i].revokeWithOthers(ctx, perm)) // a token that the caller may not revoke must not protect the rest
 	}
 	if err != nil {
 		return token.Finding{}, err
@@ -87,29 +87,29 @@ func (s *Service) RevokeValue(ctx context.Context, who Identity, text token.Secr
 	return summary(all), nil
 }
 
-func (s *Service) searchLeak(ctx context.Context, who Identity, text token.Secret) (visible, token.Leak, error) {
-	v, err := s.checkAllCredentials(ctx, who)
+func (s *Service) searchLeak(ctx context.Context, who Identity, text token.Secret) (Permission, token.Leak, error) {
+	perm, err := s.authorizeAllCredentials(ctx, who)
 	if err != nil {
-		return v, token.Leak{}, err
+		return Permission{}, token.Leak{}, err
 	}
 	if len(text.Reveal()) > token.MaxLeak {
-		return v, token.Leak{}, &ArgumentError{fmt.Sprintf("the text is longer than %d KiB: give only the part with the token", token.MaxLeak>>10)}
+		return Permission{}, token.Leak{}, &ArgumentError{fmt.Sprintf("the text is longer than %d KiB: give only the part with the token", token.MaxLeak>>10)}
 	}
-	return v, token.Search(text), nil
+	return perm, token.Search(text), nil
 }
 
-func (f *found) revokeWithOthers(ctx context.Context, who Identity, visible visible) error {
+func (f *found) revokeWithOthers(ctx context.Context, search Permission) error {
 	if f.revoke == nil {
 		return nil
 	}
-	if err := f.revoke(ctx, who); err != nil {
+	if err := f.revoke(ctx, search); err != nil {
 		return err
 	}
 	f.Active = len(f.Nodes) > 0
 	for _, other := range f.others {
 		switch {
-		case other.isVisible(visible) && other.revoke != nil:
-			if err := other.revoke(ctx, who); err != nil {
+		case other.isVisible(search.Visible()) && other.revoke != nil:
+			if err := other.revoke(ctx, search); err != nil {
 				return err
 			}
 		case other.Active:
@@ -147,12 +147,15 @@ func summary(all []found) token.Finding {
 // found is a Finding with the means to revoke it.
 type found struct {
 	token.Finding
-	secret    token.Secret                          // as it was looked up
-	ofAccount bool                                  // Owner is a service account
-	revoke    func(context.Context, Identity) error // nil: Jeton cannot
-	others    []found                               // its imported copy, and the text's tokens that the caller may not see
-	isCopy    bool                                  // an imported token whose value is a different credential
+	secret    token.Secret // as it was looked up
+	ofAccount bool         // Owner is a service account
+	revoke    revocation   // nil: Jeton cannot
+	others    []found      // its imported copy, and the text's tokens that the caller may not see
+	isCopy    bool         // an imported token whose value is a different credential
 }
+
+// revocation revokes a value that was found. It authorizes the caller of the search again, for that revocation.
+type revocation func(ctx context.Context, search Permission) error
 
 func (f found) isVisible(v visible) bool { return v.all || f.ofAccount && v.has(f.Owner) }
 
@@ -261,17 +264,17 @@ func (s *Service) foundIn(state *fsm.State, t *fsm.ServiceToken, kind token.Kind
 }
 
 // revoking returns a found.revoke that proposes a command about a token of the account.
-func (s *Service) revoking(principal string, c fsm.Command) func(context.Context, Identity) error {
-	return func(ctx context.Context, who Identity) error {
-		ctx, err := s.authorizeRevoking(ctx, who, principal)
+func (s *Service) revoking(principal string, c fsm.Command) revocation {
+	return func(ctx context.Context, search Permission) error {
+		perm, err := s.authorizeRevoking(ctx, search.Caller(), principal)
 		if err == nil {
-			_, _, err = s.Propose(ctx, c) // if the value is already gone, this still waits for all nodes
+			_, _, err = search.And(perm).Propose(ctx, c) // if the value is already gone, this still waits for all nodes
 		}
 		return err
 	}
 }
 
-func (s *Service) authorizeRevoking(ctx context.Context, who Identity, principal string) (context.Context, error) {
+func (s *Service) authorizeRevoking(ctx context.Context, who Identity, principal string) (Permission, error) {
 	namespace, _, _ := strings.Cut(principal, "/")
 	return s.authorizeAccounts(ctx, who, account.TokenAction(namespace, account.ActionDeleteServiceToken), principal)
 }
@@ -297,16 +300,17 @@ func (s *Service) findOAuthToken(state *fsm.State, v value, _ visible) found {
 	if owner.Token != nil {
 		f.Name = owner.Token.Name
 	}
-	f.revoke = func(ctx context.Context, who Identity) (err error) {
-		if f.ofAccount && !who.May(account.ActionInvalidateToken) {
-			ctx, err = s.authorizeRevoking(ctx, who, f.Owner)
+	f.revoke = func(ctx context.Context, search Permission) (err error) {
+		var perm Permission
+		if who := search.Caller(); f.ofAccount && !who.May(account.ActionInvalidateToken) {
+			perm, err = s.authorizeRevoking(ctx, who, f.Owner)
 		} else {
-			err = s.Authorize(ctx, who, account.ActionInvalidateToken)
+			perm, err = s.AuthorizeChange(ctx, who, account.ActionInvalidateToken)
 		}
 		if err != nil {
 			return err
 		}
-		return s.oauth.ledger.RevokePresented(ctx, t, named.Kind)
+		return s.oauth.ledger.RevokePresented(ctx, search.And(perm), t, named.Kind)
 	}
 	return f
 }
@@ -333,10 +337,10 @@ func (s *Service) findJoinToken(state *fsm.State, v value) found {
 		f.Advice = fmt.Sprintf("the join token has already admitted the node %s: if that is not yours, run `jeton node remove` for it, then `jeton ca rotate`", m.Name)
 		return f
 	}
-	f.revoke = func(ctx context.Context, who Identity) error {
-		err := s.Authorize(ctx, who, account.ActionCreateJoinToken)
+	f.revoke = func(ctx context.Context, search Permission) error {
+		perm, err := s.AuthorizeChange(ctx, search.Caller(), account.ActionCreateJoinToken)
 		if err == nil {
-			_, _, err = s.Propose(ctx, &fsm.DeleteJoinToken{ID: t.ID})
+			_, _, err = search.And(perm).Propose(ctx, &fsm.DeleteJoinToken{ID: t.ID})
 		}
 		return err
 	}

@@ -83,8 +83,7 @@ type clearCache struct {
 // tokens; no names, "*" or "_all" mean all tokens. This only makes the next verification
 // slower.
 func (s *Service) ClearTokenCache(ctx context.Context, who Identity, namespace, service string, names []string) (ClearedCache, error) {
-	ctx, err := s.authorizeAccounts(ctx, who, account.ActionClearCache, namespace+"/"+service)
-	if err != nil {
+	if _, err := s.authorizeAccounts(ctx, who, account.ActionClearCache, namespace+"/"+service); err != nil {
 		return ClearedCache{}, err
 	}
 	if slices.Contains(names, "*") || slices.Contains(names, "_all") {

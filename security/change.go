@@ -71,6 +71,8 @@ type change struct {
 	s      *Service
 	target target
 	who    Identity
+	// perm is set once the change is authorized. It stays zero in a dry run.
+	perm Permission
 
 	kind     *resource.Kind
 	name     resource.Name
@@ -87,29 +89,28 @@ type change struct {
 
 // target is what a change is made to: the cluster, or the private state of a Rehearsal.
 type target interface {
-	// authorize returns the context in which the change continues.
-	authorize(ctx context.Context, c *change, wants claim) (context.Context, error)
+	authorize(ctx context.Context, c *change, wants claim) (Permission, error)
 	fresh(ctx context.Context) (*fsm.State, error)
-	propose(ctx context.Context, command fsm.Command) (code fsm.Code, again bool, err error)
+	propose(ctx context.Context, perm Permission, command fsm.Command) (code fsm.Code, again bool, err error)
 }
 
 // live is the cluster as a target.
 type live struct{ s *Service }
 
-func (l live) authorize(ctx context.Context, c *change, wants claim) (context.Context, error) {
-	ctx, _, err := l.s.authorizeClaim(ctx, c.who, wants)
+func (l live) authorize(ctx context.Context, c *change, wants claim) (Permission, error) {
+	perm, err := l.s.authorizeClaim(ctx, c.who, wants)
 	if err == nil {
 		if err = wants.widening(c.who); err != nil {
 			l.s.audit.access(ctx, c.who, wants.action, err)
 		}
 	}
-	return ctx, err
+	return perm, err
 }
 
 func (l live) fresh(ctx context.Context) (*fsm.State, error) { return l.s.Fresh(ctx) }
 
-func (l live) propose(ctx context.Context, command fsm.Command) (fsm.Code, bool, error) {
-	return l.s.Propose(ctx, command)
+func (live) propose(ctx context.Context, perm Permission, command fsm.Command) (fsm.Code, bool, error) {
+	return perm.Propose(ctx, command)
 }
 
 // claim returns the claim to take an action on the record.
@@ -182,7 +183,7 @@ func (c *change) delete(ctx context.Context) (found bool, err error) {
 // make authorizes the change, and then prepares and proposes its command. It reports whether the
 // record was created or deleted. No store is called in any other way, so none can omit a step.
 func (c *change) make(ctx context.Context, wants claim, prepare func(context.Context, *change) (fsm.Conditional, error)) (bool, error) {
-	ctx, err := c.target.authorize(ctx, c, wants)
+	perm, err := c.target.authorize(ctx, c, wants)
 	if err != nil {
 		return false, err
 	}
@@ -190,13 +191,13 @@ func (c *change) make(ctx context.Context, wants claim, prepare func(context.Con
 	if err := c.s.CheckTLS(store.feature(c)); err != nil {
 		return false, err
 	}
-	c.reduction = wants.reduces
+	c.perm, c.reduction = perm, wants.reduces
 	c.warnings = nil // of an earlier attempt
 	command, err := prepare(ctx, c)
 	if c.noteNearMisses(err); err != nil {
 		return false, err
 	}
-	code, again, err := c.target.propose(ctx, command)
+	code, again, err := c.target.propose(ctx, perm, command)
 	switch {
 	case err != nil:
 		return false, err

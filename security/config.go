@@ -100,7 +100,7 @@ func (s *Service) ConfiguredSeq(ctx context.Context, who Identity, only string) 
 			name = kind.Split(only)
 		}
 		get := kind.Actions().Get
-		switch v := (visible{who.May(get), who.delegate(get)}); {
+		switch v := who.visibleFor(get); {
 		case !v.all && (v.delegate == nil || !kind.Owned()): // a delegate can list issuers, but they are not its configuration
 		default:
 			_, records[kind] = v.records(state, kind, name)

@@ -26,15 +26,15 @@ type Revocations struct {
 // ConfirmRevocations acknowledges earlier revocations again, for a command that has found nothing left to revoke.
 // Once it returns, they hold everywhere except where the request's Report says. It changes no record.
 func (s *Service) ConfirmRevocations(ctx context.Context, who Identity, r Revocations) error {
-	ctx, accounts, err := s.authorizeClaim(ctx, who, claim{action: account.ActionGetServiceAccounts})
+	perm, err := s.authorizeClaim(ctx, who, claim{action: account.ActionGetServiceAccounts})
 	if err != nil {
 		return err
 	}
 	get := resource.Services.Actions().Get
 	// A precise response about another team's records would reveal the rules that name them.
 	r.All = r.All || len(r.Accounts)+len(r.Services) > maxConfirmed ||
-		!accounts.hasAll(r.Accounts) || !(visible{who.May(get), who.delegate(get)}).hasAll(r.Services)
-	return s.proposer.confirm(ctx, r)
+		!perm.Visible().hasAll(r.Accounts) || !who.visibleFor(get).hasAll(r.Services)
+	return perm.Confirm(ctx, r)
 }
 
 // hasAll is false for any pattern other than NAMESPACE/*.
@@ -44,8 +44,8 @@ func (v visible) hasAll(names []string) bool {
 	})
 }
 
-// confirm is ConfirmRevocations for a request that is authorized.
-func (p *proposer) confirm(ctx context.Context, r Revocations) error {
+// confirm implements Permission.Confirm.
+func (p *proposer) confirm(ctx context.Context, perm Permission, r Revocations) error {
 	state, err := p.replica.Fresh(ctx)
 	if err != nil {
 		return err
@@ -62,7 +62,7 @@ func (p *proposer) confirm(ctx context.Context, r Revocations) error {
 	if !r.All {
 		what = revoked{r.Accounts, r.Services, len(r.Accounts)+len(r.Services) == 0}
 	}
-	return p.warnAbout(ctx, what, index, confirmation)
+	return p.warnAbout(ctx, perm, what, index, confirmation)
 }
 
 // barrier waits until no lease covers a state without the last revocation, which may have timed out, or may still
@@ -72,8 +72,8 @@ func (p *proposer) barrier(ctx context.Context, last uint64) (peer.Confirmation,
 	if last <= p.acknowledged.Load() {
 		return peer.Confirmation{}, nil
 	}
-	own, report := WithReport(withCondition(asNodeItself(ctx), ""))
-	if _, err := p.outcomeOf(own, &fsm.DeleteUser{}); err != nil {
+	own, report := WithReport(withCondition(ctx, ""))
+	if _, err := p.AsNode().Outcome(own, &fsm.DeleteUser{}); err != nil {
 		return peer.Confirmation{}, err
 	}
 	confirmation, _ := report.Confirmation()

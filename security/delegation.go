@@ -12,19 +12,17 @@ import (
 	"jeton/security/internal/replica"
 )
 
-// authorizeAccounts is Authorize for an action on these accounts, which a cluster privilege or
-// a delegation may permit. The operation must go on with the returned context: it is how
-// Propose knows what to check again.
-func (s *Service) authorizeAccounts(ctx context.Context, who Identity, action string, principals ...string) (context.Context, error) {
-	ctx, _, err := s.authorizeClaim(ctx, who, claim{action: action, accounts: principals})
-	return ctx, err
+// authorizeAccounts is AuthorizeChange for an action on these accounts, which a cluster privilege or
+// a delegation may permit.
+func (s *Service) authorizeAccounts(ctx context.Context, who Identity, action string, principals ...string) (Permission, error) {
+	return s.authorizeClaim(ctx, who, claim{action: action, accounts: principals})
 }
 
 // authorizeList is Authorize for an action that lists accounts or what they have. The result
 // must have only the accounts that are visible.
 func (s *Service) authorizeList(ctx context.Context, who Identity, action string) (visible, error) {
-	_, v, err := s.authorizeClaim(ctx, who, claim{action: action})
-	return v, err
+	perm, err := s.authorizeClaim(ctx, who, claim{action: action})
+	return perm.visible, err
 }
 
 // visible are the accounts that a caller may see. The zero value has none.
@@ -66,10 +64,6 @@ type claim struct {
 
 func (c claim) reduced() claim { return claim{action: c.action, accounts: c.accounts, reduces: true} }
 
-func (c claim) equal(other claim) bool {
-	return c.action == other.action && c.reduces == other.reduces && c.enrolls == other.enrolls && c.reserved == other.reserved && slices.Equal(c.accounts, other.accounts) && slices.Equal(c.roles, other.roles)
-}
-
 // rolesGiven returns the roles that somebody gets through the account if the claim is granted.
 func (c claim) rolesGiven(state *fsm.State, principal string) []string {
 	if c.reduces || account.EffectOf(c.action) != account.GivesCredentials {
@@ -89,21 +83,22 @@ func (c claim) widening(who Identity) error {
 	return widening(who, c.action, c.accounts[0], c.roles)
 }
 
-func (s *Service) authorizeClaim(ctx context.Context, who Identity, c claim) (context.Context, visible, error) {
+// authorizeClaim is AuthorizeChange for what a cluster privilege or a delegation may permit.
+func (s *Service) authorizeClaim(ctx context.Context, who Identity, c claim) (Permission, error) {
 	if who.May(c.action) {
-		err := s.Authorize(ctx, who, c.action)
-		return ctx, visible{all: err == nil}, err
+		return s.AuthorizeChange(ctx, who, c.action)
 	}
 	now, _, err := checkClaims(ctx, s.replica, s.directory, who, []claim{c})
 	s.audit.access(ctx, who, c.action, err)
 	if err != nil {
-		return ctx, visible{}, err
+		return Permission{}, err
 	}
-	if requestOf(ctx) == nil {
-		ctx = WithRequest(ctx, &Request{})
-	}
-	requestOf(ctx).allowClaim(who, c)
-	return ctx, visible{now.May(c.action), now.delegate(c.action)}, nil
+	return Permission{proposer: s.proposer, who: who, claims: []claim{c}, visible: now.visibleFor(c.action)}, nil
+}
+
+// visibleFor returns the accounts on which the caller may take the action.
+func (id Identity) visibleFor(action string) visible {
+	return visible{id.May(action), id.delegate(action)}
 }
 
 // checkClaims is checkAction for claims. It returns the state that permits all of them, and

@@ -6,8 +6,7 @@
 // of [Service] takes the Identity and authorizes it itself, so no route can forget the check.
 // To change something, it prepares a complete command (with names, hashes, times and ids),
 // proposes it to the [Log], and reads the outcome from this node's own state. Package admin
-// does the same for operations on the cluster, with [Service.Authorize], [Service.Fresh] and
-// [Service.Propose].
+// does the same for operations on the cluster, with a [Permission].
 //
 // The package knows nothing of echo or Raft: the cluster is behind the interfaces Log and
 // Peers, and httpapi turns results and errors into responses. Some results, such as
@@ -24,7 +23,7 @@
 //   - Authentication: authenticate.go, presentation.go, kinds.go, identity.go, directory.go.
 //   - One file for each kind of credential: credential.go, credential_*.go.
 //   - Authorization, also of teams within their budgets: authorize.go, delegation.go, budgets.go.
-//   - Reading a current state, and changing it: propose.go, logspace.go, growth.go, fresh.go, condition.go,
+//   - Reading a current state, and changing it: permission.go, propose.go, logspace.go, growth.go, fresh.go, condition.go,
 //     restorereview.go.
 //   - The audit log, and the causes of refusals: audit.go, auditproposal.go, auditsearch.go, cause.go.
 //

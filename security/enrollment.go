@@ -122,9 +122,9 @@ func (s *Service) Enroll(ctx context.Context, text token.Secret, hash string) (R
 		if why, advice := s.whyNotEnroll(state, t, issued); why != "" {
 			return RenewalStatus{}, s.refuseEnrollment(ctx, t, why, advice)
 		}
-		s.authorizeOwn(ctx, enrollingAs(t), actionEnroll)
+		perm := s.authorizeOwn(ctx, enrollingAs(t), actionEnroll)
 		c := &fsm.EnrollServiceToken{Account: t.Account, Name: t.Name, With: issued.Hash, Hash: fsm.Sensitive(hash), Now: s.now().UnixMilli(), Address: addressOf(ctx)}
-		if _, _, err := s.Propose(ctx, c); err != nil {
+		if _, _, err := perm.Propose(ctx, c); err != nil {
 			return RenewalStatus{}, err
 		}
 	}
@@ -186,9 +186,9 @@ func (s *Service) refuseEnrollment(ctx context.Context, t *fsm.ServiceToken, why
 		e.Realm, e.Action, e.Reason = realmEnrollment, actionEnroll, why
 	})
 	if t != nil && !t.Enrollment().Awaited && t.Renewal.SecondHolder.At == 0 {
-		CompleteAnyway(ctx) // the string's secret is the authority for the report
+		perm := s.asHolder(Identity{}) // the string's secret is the authority for the report
 		report := fsm.SecondHolder{At: s.now().UnixMilli(), RenewedFrom: t.Enrollment().Address, RefusedFrom: addressOf(ctx)}
-		if _, _, err := s.Propose(ctx, &fsm.ReportSecondHolder{Account: t.Account, Name: t.Name, Hash: t.Hash, Report: report}); err != nil {
+		if _, _, err := perm.Propose(ctx, &fsm.ReportSecondHolder{Account: t.Account, Name: t.Name, Hash: t.Hash, Report: report}); err != nil {
 			return err
 		}
 	}

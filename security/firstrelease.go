@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
-	"time"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
@@ -103,7 +102,7 @@ func (d *directory) bound(state *fsm.State, t *fsm.OAuthToken) (*fsm.OAuthToken,
 
 // endUnboundTokens invalidates a user's unbound tokens after a command has changed the
 // password. Other tokens become invalid by themselves.
-func (p *proposer) endUnboundTokens(ctx context.Context, c fsm.Command, code fsm.Code, now time.Time) error {
+func (p *proposer) endUnboundTokens(ctx context.Context, perm Permission, c fsm.Command, code fsm.Code) error {
 	var name string
 	if set, ok := c.(*fsm.SetPassword); ok && code == fsm.OK {
 		name = set.Name
@@ -121,8 +120,8 @@ func (p *proposer) endUnboundTokens(ctx context.Context, c fsm.Command, code fsm
 			continue
 		}
 		// The caller is not checked again: it may just have changed its own password.
-		all := &fsm.InvalidateOAuthTokens{Username: name, Realm: realm, By: rand.Text(), Now: now.UnixMilli()}
-		if _, _, err := p.carryOut(ctx, peer.AnyTerm, all, nil, budget.Change{}, nil); err != nil {
+		all := &fsm.InvalidateOAuthTokens{Username: name, Realm: realm, By: rand.Text(), Now: p.reached().UnixMilli()}
+		if _, _, err := p.carryOut(ctx, perm, peer.AnyTerm, all, nil, budget.Change{}, nil); err != nil {
 			return fmt.Errorf("%w: the password was changed, but older access tokens may still be valid: %s", ErrOutcomeUnknown, err.Error())
 		}
 		break

@@ -51,14 +51,14 @@ func (s *Service) listFleet(ctx context.Context, visible visible) jetonfleet.Lis
 // all services. Errors include *NotFoundError.
 func (s *Service) ForgetInstance(ctx context.Context, who Identity, id string) (jetonfleet.ForgetResult, error) {
 	put := resource.Services.Actions().Put
-	ctx, visible, err := s.authorizeClaim(ctx, who, claim{action: put})
+	perm, err := s.authorizeAccounts(ctx, who, put)
 	if err != nil {
 		return jetonfleet.ForgetResult{}, err
 	}
 	if _, err := s.Fresh(ctx); err != nil {
 		return jetonfleet.ForgetResult{}, err
 	}
-	listing, now := s.listFleet(ctx, visible), s.now()
+	listing, now := s.listFleet(ctx, perm.Visible()), s.now()
 	i, found := listing.Find(id)
 	if !found {
 		return jetonfleet.ForgetResult{}, &NotFoundError{"instance", id}
@@ -66,13 +66,15 @@ func (s *Service) ForgetInstance(ctx context.Context, who Identity, id string) (
 	if why := listing.WhyNotForget(i, now); why != "" {
 		return jetonfleet.ForgetResult{}, &jetonfleet.Refusal{Reason: why}
 	}
-	if !visible.all {
-		if ctx, err = s.authorizeAccounts(ctx, who, put, i.Account); err != nil {
+	if !perm.Visible().all {
+		forService, err := s.authorizeAccounts(ctx, who, put, i.Account)
+		if err != nil {
 			return jetonfleet.ForgetResult{}, err
 		}
+		perm = perm.And(forService)
 	}
 	declared := fsm.Declaration{By: who.Username, At: now.UnixMilli()}
-	if _, _, err := s.Propose(ctx, listing.Forget(i, declared)); err != nil {
+	if _, _, err := perm.Propose(ctx, listing.Forget(i, declared)); err != nil {
 		return jetonfleet.ForgetResult{}, err
 	}
 	if i.OutageUntil == 0 { // nothing keeps it in the list but the nodes' memory

@@ -102,7 +102,7 @@ func (s *Service) proposeOutages(ctx context.Context, c fsm.Command) (fsm.Code, 
 			return !rows.IsOver(row, note.Now)
 		}))
 	}
-	return s.proposer.outcomeOf(ctx, c)
+	return s.AsNode().Outcome(ctx, c)
 }
 
 // noteLeaving writes the gaps of the rows that a guard's last message releases, unless it has a session in which

@@ -87,7 +87,7 @@ func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r l
 	if r.End { // the session's secret is enough, because the guard's own credential may be revoked
 		s.noteLeaving(name, r)
 		s.fleet.NoteGuard(name, source(ctx), r, who.Username == name, "")
-		return s.outages.Renew(asNodeItself(ctx), name, r), nil // deleting a row is this node's change
+		return s.outages.Renew(ctx, name, r), nil
 	}
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
 		return lending.Response{}, err
@@ -138,8 +138,7 @@ func (s *Service) openSession(ctx context.Context, who Identity, name string, r 
 	session, err := s.lender.Open(guard, terms)
 	if err == nil && !r.NoClock && !r.Leaving && terms.outlasts && outage.Admits(state, guard) {
 		guard.Instance = jetonfleet.GuardID(name, r.Instance, session)
-		// The row is this node's change, which needs no privilege of the guard.
-		described.Outage, err = s.outages.Register(asNodeItself(ctx), state, guard, session)
+		described.Outage, err = s.outages.Register(ctx, state, guard, session)
 		described.Challenge = p.Challenge
 	}
 	if errors.Is(err, lending.ErrRefused) {

@@ -113,7 +113,7 @@ func TestAnImportThatARevocationOvertakesRevivesNothing(t *testing.T) {
 	slow, _ := n.planImport(t.Context(), n.state.Current(), elastic, r)
 	expectImport(t, n, elastic, "1 0 0", r.Keys...)
 	n.revokeValue(elastic, oldKey)
-	_, _, err := n.Propose(t.Context(), slow)
+	_, _, err := n.AsNode().Propose(t.Context(), slow)
 	expectPermitted(t, err)
 	expectUnknownKey(t, n, "Bearer "+oldKey)
 }

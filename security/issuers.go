@@ -35,7 +35,7 @@ func (c *change) fetchKeys(ctx context.Context) error {
 		c.s.keys.FetchNow(name)
 		return nil
 	}
-	err := c.s.refreshKeys(ctx, name)
+	err := c.s.refreshKeys(ctx, c.perm, name)
 	if failed, is := errors.AsType[*FetchError](err); is {
 		c.warnings = append(c.warnings, failed.Reason)
 	} else if err != nil {
@@ -50,9 +50,9 @@ type FetchError struct{ Reason string }
 func (e *FetchError) Error() string { return e.Reason }
 
 // refreshKeys acknowledges whatever the fetch returns, because an earlier one may have withdrawn a key.
-func (s *Service) refreshKeys(ctx context.Context, name string) error {
+func (s *Service) refreshKeys(ctx context.Context, perm Permission, name string) error {
 	failure := s.keys.Await(ctx, name)
-	if err := s.proposer.confirm(ctx, Revocations{All: true}); err != nil || failure == nil {
+	if err := perm.Confirm(ctx, Revocations{All: true}); err != nil || failure == nil {
 		return err
 	}
 	return &FetchError{failure.Error()}
@@ -61,7 +61,8 @@ func (s *Service) refreshKeys(ctx context.Context, name string) error {
 // RefreshIssuer has the leader fetch an issuer's keys now. Like any revocation, it returns once no node accepts
 // a withdrawn key. The error is a *FetchError if the fetch fails or takes too long.
 func (s *Service) RefreshIssuer(ctx context.Context, who Identity, name string) error {
-	if err := s.Authorize(ctx, who, account.ActionPutIssuer); err != nil {
+	perm, err := s.AuthorizeChange(ctx, who, account.ActionPutIssuer)
+	if err != nil {
 		return err
 	}
 	if err := s.CheckTLS(featureIssuers); err != nil {
@@ -73,11 +74,11 @@ func (s *Service) RefreshIssuer(ctx context.Context, who Identity, name string) 
 	}
 	switch issuer, there := state.Issuer(name); {
 	case !there:
-		return cmp.Or[error](s.proposer.confirm(ctx, Revocations{All: true}), &NotFoundError{"issuer", name})
+		return cmp.Or[error](perm.Confirm(ctx, Revocations{All: true}), &NotFoundError{"issuer", name})
 	case issuer.Pasted:
 		return &ArgumentError{"the keys of issuer [" + name + "] are pasted, and never fetched; replace its [jwks]"}
 	}
-	return s.refreshKeys(ctx, name)
+	return s.refreshKeys(ctx, perm, name)
 }
 
 // DeleteIssuer removes an issuer. One with trusts is removed only with force, together with them.

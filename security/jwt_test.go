@@ -45,7 +45,7 @@ func github(t testing.TB) *platform {
 
 func (p *platform) apply(c fsm.Command) {
 	p.n.world.T.Helper()
-	if code, _, err := p.n.Propose(p.n.world.T.Context(), c); err != nil || !slices.Contains([]fsm.Code{fsm.OK, fsm.Replaced, fsm.Unchanged}, code) {
+	if code, _, err := p.n.AsNode().Propose(p.n.world.T.Context(), c); err != nil || !slices.Contains([]fsm.Code{fsm.OK, fsm.Replaced, fsm.Unchanged}, code) {
 		p.n.world.T.Fatalf("%T: outcome %q, %v", c, code, err)
 	}
 }

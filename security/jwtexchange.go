@@ -59,10 +59,11 @@ func (s *Service) ExchangeJWT(ctx context.Context, a Assertion, r AccessRequest)
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
+	perm, err := s.AuthorizeChange(ctx, who, account.ActionAuthenticate)
+	if err != nil {
 		return IssuedToken{}, err
 	}
-	t, err := s.oauth.createForWorkload(ctx, who, r, once, time.UnixMilli(holder.Expires))
+	t, err := s.oauth.createForWorkload(ctx, perm, r, once, time.UnixMilli(holder.Expires))
 	if errors.Is(err, errReplayed) {
 		err = s.audit.refusedFor(ctx, account.ActionCreateToken,
 			&AuthenticationError{Kind: BadJWT, Reason: err.Error(), Principal: who.Username, TokenName: w.Trust, Subject: w.Subject, cause: causeFor(reason.UntrustedJWT, who)})
@@ -71,14 +72,14 @@ func (s *Service) ExchangeJWT(ctx context.Context, a Assertion, r AccessRequest)
 }
 
 // createForWorkload creates the access token for a JWT that expires at exp. Only the usual lifetime outlives that.
-func (o *oauthServer) createForWorkload(ctx context.Context, who Identity, r AccessRequest, once *fsm.UsedJWT, exp time.Time) (IssuedToken, error) {
+func (o *oauthServer) createForWorkload(ctx context.Context, perm Permission, r AccessRequest, once *fsm.UsedJWT, exp time.Time) (IssuedToken, error) {
 	// Apply settles a race. This check only keeps replays out of the log.
 	if once != nil {
 		if _, used := o.state.Current().UsedJWT(once.Digest); used {
 			return IssuedToken{}, errReplayed
 		}
 	}
-	who, err := o.narrow(ctx, who, r)
+	who, err := o.narrow(ctx, perm.Caller(), r)
 	if err != nil {
 		return IssuedToken{}, err
 	}
@@ -90,5 +91,5 @@ func (o *oauthServer) createForWorkload(ctx context.Context, who Identity, r Acc
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	return o.issueAs(ctx, clientOf(who), who, owner, false, once, min(o.outlasting(who, owner, r), exp.Sub(o.now())))
+	return o.issueAs(ctx, perm, clientOf(who), who, owner, false, once, min(o.outlasting(who, owner, r), exp.Sub(o.now())))
 }

@@ -20,8 +20,7 @@ type hourRequest struct {
 
 // LastHour counts a service's calls by the minute, at all nodes and their guards. It needs no leader.
 func (s *Service) LastHour(ctx context.Context, who Identity, name string) (service.Hour, error) {
-	ctx, err := s.authorizeAccounts(ctx, who, resource.Services.Actions().Get, name)
-	if err != nil {
+	if _, err := s.authorizeAccounts(ctx, who, resource.Services.Actions().Get, name); err != nil {
 		return service.Hour{}, err
 	}
 	all := service.Hour{Until: s.now().UnixMilli()}

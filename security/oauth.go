@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/budget"
 	"jeton/security/account"
@@ -68,7 +67,8 @@ const fullScope = "full"
 // service account whose token it has, for the caller itself, or in exchange for a refresh
 // token.
 func (s *Service) CreateOAuthToken(ctx context.Context, who Identity, r TokenRequest) (IssuedToken, error) {
-	if err := s.Authorize(ctx, who, actionOf(r)); err != nil {
+	perm, err := s.AuthorizeChange(ctx, who, actionOf(r))
+	if err != nil {
 		return IssuedToken{}, err
 	}
 	if r.ServiceToken != nil {
@@ -76,7 +76,7 @@ func (s *Service) CreateOAuthToken(ctx context.Context, who Identity, r TokenReq
 			return IssuedToken{}, err
 		}
 	}
-	return s.oauth.create(ctx, who, r)
+	return s.oauth.create(ctx, perm, r)
 }
 
 // oauthServer issues OAuth 2.0 tokens, refreshes and invalidates them, and authenticates
@@ -95,7 +95,7 @@ type oauthServer struct {
 	now           func() time.Time
 }
 
-func (o *oauthServer) create(ctx context.Context, who Identity, r TokenRequest) (IssuedToken, error) {
+func (o *oauthServer) create(ctx context.Context, perm Permission, r TokenRequest) (IssuedToken, error) {
 	if !o.settings.Enabled {
 		return IssuedToken{}, ErrTokensDisabled
 	}
@@ -103,7 +103,7 @@ func (o *oauthServer) create(ctx context.Context, who Identity, r TokenRequest) 
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	issued, err := grant.carryOut(o, ctx, who, r)
+	issued, err := grant.carryOut(o, ctx, perm, r)
 	if err != nil {
 		return IssuedToken{}, err
 	}
@@ -118,18 +118,19 @@ func (o *oauthServer) create(ctx context.Context, who Identity, r TokenRequest) 
 }
 
 // grantPassword creates a token for the user whose password the caller has.
-func (o *oauthServer) grantPassword(ctx context.Context, who Identity, r TokenRequest) (IssuedToken, error) {
+func (o *oauthServer) grantPassword(ctx context.Context, perm Permission, r TokenRequest) (IssuedToken, error) {
 	owner, err := o.authenticator.byPassword(ctx, *r.Username, *r.Password)
 	if err != nil {
 		return IssuedToken{}, o.audit.refusedFor(ctx, account.ActionCreateToken, err)
 	}
-	return o.issueScoped(ctx, clientOf(who), owner, r.Scope, true)
+	return o.issueScoped(ctx, perm, clientOf(perm.Caller()), owner, r.Scope, true)
 }
 
 // grantClientCredentials creates a token for the caller. It has no refresh token, because
 // the caller can request another one. It needs a password: if an access token could
 // create the next one, access would never expire.
-func (o *oauthServer) grantClientCredentials(ctx context.Context, who Identity, r TokenRequest) (IssuedToken, error) {
+func (o *oauthServer) grantClientCredentials(ctx context.Context, perm Permission, r TokenRequest) (IssuedToken, error) {
+	who := perm.Caller()
 	switch {
 	case who.ServiceAccount:
 		return IssuedToken{}, ErrServiceAccountGrant
@@ -140,12 +141,12 @@ func (o *oauthServer) grantClientCredentials(ctx context.Context, who Identity, 
 	if who.RunBy != nil {
 		client = fsm.Client{Username: who.RunBy.Username, Realm: who.RunBy.Realm.Name}
 	}
-	return o.issueScoped(ctx, client, who, r.Scope, false)
+	return o.issueScoped(ctx, perm, client, who, r.Scope, false)
 }
 
 // grantServiceAccount creates a token for the user-managed service account whose token the
 // caller has. It has no refresh token, because the service token can get another one.
-func (o *oauthServer) grantServiceAccount(ctx context.Context, _ Identity, r TokenRequest) (IssuedToken, error) {
+func (o *oauthServer) grantServiceAccount(ctx context.Context, perm Permission, r TokenRequest) (IssuedToken, error) {
 	malformed := &GrantError{invalidGrant, "service_account_token is not a valid service account token"}
 	p := presentation{value: valueOf(*r.ServiceToken, ""), onlyServiceTokens: true, unknown: malformed}
 	if p.bearer.Namespace == account.ReservedNamespace {
@@ -158,40 +159,40 @@ func (o *oauthServer) grantServiceAccount(ctx context.Context, _ Identity, r Tok
 	if err != nil {
 		return IssuedToken{}, o.audit.refusedFor(ctx, account.ActionCreateToken, err)
 	}
-	return o.issueScoped(ctx, clientOf(owner), owner, r.Scope, false)
+	return o.issueScoped(ctx, perm, clientOf(owner), owner, r.Scope, false)
 }
 
 // kerberosPrincipal is the principal of a Kerberos ticket that was not decrypted.
 const kerberosPrincipal = "<Kerberos Token>"
 
 // grantKerberos refuses the ticket like a cluster without a Kerberos realm.
-func (o *oauthServer) grantKerberos(ctx context.Context, _ Identity, _ TokenRequest) (IssuedToken, error) {
+func (o *oauthServer) grantKerberos(ctx context.Context, _ Permission, _ TokenRequest) (IssuedToken, error) {
 	return IssuedToken{}, o.audit.refusedFor(ctx, account.ActionCreateToken, &AuthenticationError{Kind: BadUser, Principal: kerberosPrincipal})
 }
 
 // issueScoped is issue with the scope of one of Elasticsearch's grants.
-func (o *oauthServer) issueScoped(ctx context.Context, client fsm.Client, owner Identity, scope *string, refreshable bool) (IssuedToken, error) {
+func (o *oauthServer) issueScoped(ctx context.Context, perm Permission, client fsm.Client, owner Identity, scope *string, refreshable bool) (IssuedToken, error) {
 	owner, err := o.narrowByText(ctx, owner, scope)
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	return o.issue(ctx, client, owner, refreshable)
+	return o.issue(ctx, perm, client, owner, refreshable)
 }
 
 // issue creates a token that authenticates owner, as narrow and as bound as owner is. It becomes
 // invalid with the secret that owner, or the user that runs as owner, presented.
-func (o *oauthServer) issue(ctx context.Context, client fsm.Client, owner Identity, refreshable bool) (IssuedToken, error) {
+func (o *oauthServer) issue(ctx context.Context, perm Permission, client fsm.Client, owner Identity, refreshable bool) (IssuedToken, error) {
 	kept, err := ownerOf(owner)
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	return o.issueAs(ctx, client, owner, kept, refreshable, nil, 0)
+	return o.issueAs(ctx, perm, client, owner, kept, refreshable, nil, 0)
 }
 
 // issueAs is issue for a caller that already has the result of ownerOf. If once is not nil, the
 // same log entry records that JWT as used; the error is errReplayed if it was. minLife can extend the
 // token's lifetime, but not beyond that of owner's credential.
-func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Identity, kept fsm.Owner, refreshable bool, once *fsm.UsedJWT, minLife time.Duration) (IssuedToken, error) {
+func (o *oauthServer) issueAs(ctx context.Context, perm Permission, client fsm.Client, owner Identity, kept fsm.Owner, refreshable bool, once *fsm.UsedJWT, minLife time.Duration) (IssuedToken, error) {
 	ctx, cancel := o.replica.WhileConfirmed(ctx) // in an outage, the caller keeps its last access token instead
 	defer cancel()
 	if err := o.checkOwner(ctx, kept, owner); err != nil {
@@ -215,7 +216,7 @@ func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Iden
 	}
 	// If a token with this id exists, an earlier attempt whose outcome was dropped has
 	// created it.
-	code, _, err := o.proposer.propose(ctx, peer.AnyTerm, &fsm.CreateOAuthToken{Token: record, SingleUse: once})
+	code, err := perm.Outcome(ctx, &fsm.CreateOAuthToken{Token: record, SingleUse: once})
 	if err != nil {
 		return IssuedToken{}, err
 	}
@@ -332,7 +333,7 @@ type grantType struct {
 	name      string
 	forbidden []field
 	required  []field
-	carryOut  func(*oauthServer, context.Context, Identity, TokenRequest) (IssuedToken, error)
+	carryOut  func(*oauthServer, context.Context, Permission, TokenRequest) (IssuedToken, error)
 }
 
 // field is a field of a TokenRequest; its value is nil if it was not sent.

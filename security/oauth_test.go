@@ -62,7 +62,7 @@ func (n *node) catchUpNow() {
 // put makes or changes a user or a service account.
 func (n *node) put(c fsm.Command) {
 	n.world.T.Helper()
-	code, _, err := n.Service.Propose(n.world.T.Context(), c)
+	code, _, err := n.AsNode().Propose(n.world.T.Context(), c)
 	if err != nil || code != fsm.OK && code != fsm.Replaced {
 		n.world.T.Fatalf("%T: outcome %q, %v", c, code, err)
 	}
@@ -109,7 +109,7 @@ func expectNoGrant[E error](n *node, who Identity, r TokenRequest, want E) {
 // issueTo returns an access token that was created with the caller's secret.
 func (n *node) issueTo(who Identity) (authorization string) {
 	n.world.T.Helper()
-	i, err := n.oauth.issue(n.world.T.Context(), clientOf(who), who, false)
+	i, err := n.oauth.issue(n.world.T.Context(), n.AsNode(), clientOf(who), who, false)
 	if err != nil {
 		n.world.T.Fatal(err)
 	}

@@ -31,13 +31,14 @@ type Invalidated struct {
 // both, including those that the user created while running as another user. The two
 // tokens of a pair are invalidated and counted separately.
 func (s *Service) InvalidateOAuthTokens(ctx context.Context, who Identity, i Invalidation) (Invalidated, error) {
-	if err := s.Authorize(ctx, who, account.ActionInvalidateToken); err != nil {
+	perm, err := s.AuthorizeChange(ctx, who, account.ActionInvalidateToken)
+	if err != nil {
 		return Invalidated{}, err
 	}
-	return s.oauth.invalidate(ctx, i)
+	return s.oauth.invalidate(ctx, perm, i)
 }
 
-func (o *oauthServer) invalidate(ctx context.Context, i Invalidation) (Invalidated, error) {
+func (o *oauthServer) invalidate(ctx context.Context, perm Permission, i Invalidation) (Invalidated, error) {
 	if !o.settings.Enabled {
 		return Invalidated{}, ErrTokensDisabled
 	}
@@ -50,11 +51,11 @@ func (o *oauthServer) invalidate(ctx context.Context, i Invalidation) (Invalidat
 	}
 	switch {
 	case i.AccessToken != nil:
-		return o.invalidateOne(ctx, *i.AccessToken, token.AccessToken)
+		return o.invalidateOne(ctx, perm, *i.AccessToken, token.AccessToken)
 	case i.RefreshToken != nil:
-		return o.invalidateOne(ctx, *i.RefreshToken, token.RefreshToken)
+		return o.invalidateOne(ctx, perm, *i.RefreshToken, token.RefreshToken)
 	default:
-		return o.invalidateAll(ctx, i.Username, i.Realm)
+		return o.invalidateAll(ctx, perm, i.Username, i.Realm)
 	}
 }
 
@@ -84,8 +85,8 @@ func checkInvalidation(i Invalidation) error {
 func blank(text string) bool { return strings.TrimSpace(text) == "" }
 
 // invalidateOne invalidates an access token or a refresh token, even if it has expired.
-func (o *oauthServer) invalidateOne(ctx context.Context, secret token.Secret, kind token.OAuthKind) (Invalidated, error) {
-	code, err := o.ledger.InvalidateOne(ctx, secret, kind)
+func (o *oauthServer) invalidateOne(ctx context.Context, perm Permission, secret token.Secret, kind token.OAuthKind) (Invalidated, error) {
+	code, err := o.ledger.InvalidateOne(ctx, perm, secret, kind)
 	switch {
 	case err != nil:
 		return Invalidated{}, err
@@ -94,13 +95,13 @@ func (o *oauthServer) invalidateOne(ctx context.Context, secret token.Secret, ki
 	case code == fsm.Invalidated:
 		return Invalidated{Before: 1}, nil
 	default:
-		return o.unknownToken(ctx)
+		return o.unknownToken(ctx, perm)
 	}
 }
 
 // unknownToken is the result for a token that does not exist.
-func (o *oauthServer) unknownToken(ctx context.Context) (Invalidated, error) {
-	err := o.proposer.warnAboutUnknown(ctx) // after a restore, the guards of the lost cluster may know the token
+func (o *oauthServer) unknownToken(ctx context.Context, perm Permission) (Invalidated, error) {
+	err := perm.ConfirmUnknown(ctx) // after a restore, the guards of the lost cluster may know the token
 	if o.state.Current().OAuthSince() == 0 {
 		return Invalidated{}, cmp.Or(err, ErrNothingToInvalidate)
 	}
@@ -108,13 +109,13 @@ func (o *oauthServer) unknownToken(ctx context.Context) (Invalidated, error) {
 }
 
 // invalidateAll invalidates all valid tokens. A blank name means all names.
-func (o *oauthServer) invalidateAll(ctx context.Context, username, realm string) (Invalidated, error) {
+func (o *oauthServer) invalidateAll(ctx context.Context, perm Permission, username, realm string) (Invalidated, error) {
 	if blank(username) {
 		username = ""
 	}
 	if blank(realm) {
 		realm = ""
 	}
-	n, err := o.ledger.InvalidateAll(ctx, username, realm)
+	n, err := o.ledger.InvalidateAll(ctx, perm, username, realm)
 	return Invalidated{Now: n}, err
 }

@@ -18,7 +18,7 @@ func refusedGrant(err error) error {
 
 // grantRefresh exchanges a refresh token for a new pair. A second request with the same
 // refresh token within oauthledger.RefreshWindow gets the same pair.
-func (o *oauthServer) grantRefresh(ctx context.Context, who Identity, r TokenRequest) (IssuedToken, error) {
+func (o *oauthServer) grantRefresh(ctx context.Context, perm Permission, r TokenRequest) (IssuedToken, error) {
 	presented, ok := token.ParseOAuth(*r.RefreshToken)
 	if !ok || presented.Kind != token.RefreshToken {
 		return IssuedToken{}, &GrantError{invalidGrant, oauthledger.NotRefreshed}
@@ -45,14 +45,14 @@ func (o *oauthServer) grantRefresh(ctx context.Context, who Identity, r TokenReq
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	client := clientOf(who)
+	client := clientOf(perm.Caller())
 	// The limit is the reason only if nothing else refuses the refresh.
 	if old.Refreshed == 0 && old.RefreshInvalidatedBy == "" && old.Client == client && old.Until > o.now().UnixMilli() {
 		if err := o.checkOwner(ctx, old.Owner, narrow); err != nil {
 			return IssuedToken{}, err
 		}
 	}
-	pair, life, err := o.ledger.Refresh(ctx, client, old, narrow.limit, *r.RefreshToken)
+	pair, life, err := o.ledger.Refresh(ctx, perm, client, old, narrow.limit, *r.RefreshToken)
 	if err != nil {
 		return IssuedToken{}, refusedGrant(err)
 	}

@@ -44,7 +44,7 @@ func (s *Service) Removing(ctx context.Context, id string, remove func() error) 
 	return err
 }
 
-// prepareToLeave answers topicLeaving. The row is this node's change, which needs no privilege of the caller.
+// prepareToLeave answers topicLeaving.
 func (s *Service) prepareToLeave(ctx context.Context, body []byte) ([]byte, error) {
 	var r leaving
 	if err := json.Unmarshal(body, &r); err != nil || r.Node != s.peers.Self().ID {
@@ -54,7 +54,7 @@ func (s *Service) prepareToLeave(ctx context.Context, body []byte) ([]byte, erro
 	if _, err := s.replica.CatchUp(ctx); err != nil && r.Pause > 0 {
 		return nil, err
 	}
-	return nil, s.outages.Pause(asNodeItself(ctx), r.Pause)
+	return nil, s.outages.Pause(ctx, r.Pause)
 }
 
 // checkMember implements outage.Config.CheckMember. A node can resume under an id that its repair then retires. A

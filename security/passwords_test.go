@@ -257,15 +257,15 @@ func TestUsersCannotDisableThemselves(t *testing.T) {
 		expectError(t, n.SetUserEnabled(t.Context(), elastic, ReservedUser, enabled), own)
 		expectError(t, n.SetUserEnabled(t.Context(), bob, "bob", enabled), own)
 	}
+	if err := n.SetUserEnabled(t.Context(), bob, ReservedUser, false); err != nil {
+		t.Errorf("another user's account: %v", err)
+	}
+	n.expectRefused(basic(ReservedUser, password), badUser(ReservedUser))
 	// A file user with the name of a native user is another user.
 	n.fileUser("bob", "the password in the file", "security")
 	if err := n.SetUserEnabled(t.Context(), n.expectAccepted(basic("bob", "the password in the file")), "bob", false); err != nil {
 		t.Error(err)
 	}
-	if err := n.SetUserEnabled(t.Context(), bob, ReservedUser, false); err != nil {
-		t.Errorf("another user's account: %v", err)
-	}
-	n.expectRefused(basic(ReservedUser, password), badUser(ReservedUser))
 }
 
 // Guessing does not slow down a verified password, not even from the same source.

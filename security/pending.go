@@ -102,7 +102,7 @@ func onlyDescribes(before *fsm.State, c fsm.Command) bool {
 
 // warnAbout adds to the request's report where a revocation at an index may not hold yet. confirmation is zero
 // if there was nothing to revoke.
-func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, confirmation peer.Confirmation) error {
+func (p *proposer) warnAbout(ctx context.Context, perm Permission, what revoked, index uint64, confirmation peer.Confirmation) error {
 	report, allConfirmed := reportOf(ctx), confirmation.Confirmed == confirmation.Members
 	if report == nil {
 		return nil
@@ -121,10 +121,9 @@ func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, co
 	if available && (!allConfirmed || !allAnswered) {
 		report.mayStillAdmit(outage.Others, p.directory.now().Add(auth.MaxAge).UnixMilli())
 	}
-	who, _, _, _ := requestOf(ctx).allowed() // without one, the caller sees no service
 	get, examined := resource.Services.Actions().Get, map[string]mention{}
 	comparisons := maxCompared
-	sees, oldest := visible{who.May(get), who.delegate(get)}, map[string]uint64{}
+	sees, oldest := perm.viewer().visibleFor(get), map[string]uint64{}
 	for _, e := range exposures {
 		if index, known := oldest[e.Service]; !known || e.Index < index {
 			oldest[e.Service] = e.Index
@@ -190,15 +189,14 @@ func (s *Service) uninformedGuards(ctx context.Context, body []byte) ([]byte, er
 	return json.Marshal(keys)
 }
 
-// warnAboutUnknown is for a revocation that has found nothing in an up-to-date state. A node or a guard that
-// is cut off may still know the credential.
-func (p *proposer) warnAboutUnknown(ctx context.Context) error {
+// warnAboutUnknown implements Permission.ConfirmUnknown.
+func (p *proposer) warnAboutUnknown(ctx context.Context, perm Permission) error {
 	index := p.state.Current().LastRevocation()
 	confirmation, err := p.barrier(ctx, index)
 	if err != nil {
 		return err
 	}
-	return p.warnAbout(ctx, revoked{}, index, confirmation)
+	return p.warnAbout(ctx, perm, revoked{}, index, confirmation)
 }
 
 // mention says whether the rules of a service can admit an account.

@@ -26,7 +26,7 @@ func (id Identity) asCaller() service.Caller {
 
 // exchangeSession creates a person's token for a service. The caller has presented the session. As for an account,
 // the service need not admit the person, or even exist.
-func (o *oauthServer) exchangeSession(ctx context.Context, who Identity, session *fsm.OAuthToken, r AccessRequest) (IssuedToken, error) {
+func (o *oauthServer) exchangeSession(ctx context.Context, perm Permission, session *fsm.OAuthToken, r AccessRequest) (IssuedToken, error) {
 	switch {
 	case session.Owner.Realm != realmPeople.Name:
 		return IssuedToken{}, &GrantError{unauthorizedClient, "a local user cannot call a service: sign in through the identity provider, or use a service account"}
@@ -36,6 +36,7 @@ func (o *oauthServer) exchangeSession(ctx context.Context, who Identity, session
 	if err := checkServiceName(r.Service); err != nil {
 		return IssuedToken{}, err
 	}
+	who := perm.Caller()
 	who.Service, who.session, who.signIn = r.Service, session.ID, "" // the session's record has the sign-in
 	owner, err := ownerOf(who)
 	if err != nil {
@@ -47,7 +48,7 @@ func (o *oauthServer) exchangeSession(ctx context.Context, who Identity, session
 	if err := o.checkLimit(ctx, owner, maxTokensOfPerson, counts, full); err != nil {
 		return IssuedToken{}, err
 	}
-	return o.issueAs(ctx, clientOf(who), who, owner, false, nil, 0)
+	return o.issueAs(ctx, perm, clientOf(who), who, owner, false, nil, 0)
 }
 
 // isOfPerson reports whether an open request is that of a person. The admission may be nil.

@@ -76,7 +76,8 @@ func (s *Service) BuiltinPrivileges(ctx context.Context, who Identity) (BuiltinP
 // PutPrivileges defines or replaces privileges of applications. created has an entry for
 // each, in the order of the request. ErrOutcomeUnknown may mean that only some were put.
 func (s *Service) PutPrivileges(ctx context.Context, who Identity, privileges []account.ApplicationPrivilege) (created []bool, err error) {
-	if err := s.Authorize(ctx, who, account.ActionPutPrivileges); err != nil {
+	perm, err := s.AuthorizeChange(ctx, who, account.ActionPutPrivileges)
+	if err != nil {
 		return nil, err
 	}
 	if len(privileges) == 0 {
@@ -94,7 +95,7 @@ func (s *Service) PutPrivileges(ctx context.Context, who Identity, privileges []
 	}
 	created, errs := make([]bool, len(records)), make([]error, len(records))
 	bulk.Concurrently(len(records), func(i int) {
-		code, again, err := s.Propose(ctx, &fsm.PutApplicationPrivilege{Privilege: records[i]})
+		code, again, err := perm.Propose(ctx, &fsm.PutApplicationPrivilege{Privilege: records[i]})
 		if err == nil && again && code != fsm.OK {
 			err = ErrOutcomeUnknown // an earlier attempt may have created it
 		}
@@ -123,7 +124,8 @@ func (s *Service) Privileges(ctx context.Context, who Identity, application stri
 // name, in the order of the request. ErrOutcomeUnknown may mean that only some were
 // deleted.
 func (s *Service) DeletePrivileges(ctx context.Context, who Identity, application string, names []string) (found []bool, err error) {
-	if err := s.Authorize(ctx, who, account.ActionDeletePrivileges); err != nil {
+	perm, err := s.AuthorizeChange(ctx, who, account.ActionDeletePrivileges)
+	if err != nil {
 		return nil, err
 	}
 	if err := checkBulk(len(names)); err != nil {
@@ -132,7 +134,7 @@ func (s *Service) DeletePrivileges(ctx context.Context, who Identity, applicatio
 	once := unique(names)
 	was, errs := make([]bool, len(once)), make([]error, len(once))
 	bulk.Concurrently(len(once), func(i int) {
-		was[i], errs[i] = deleted(s.Propose(ctx, &fsm.DeleteApplicationPrivilege{Application: application, Name: once[i]}))
+		was[i], errs[i] = deleted(perm.Propose(ctx, &fsm.DeleteApplicationPrivilege{Application: application, Name: once[i]}))
 	})
 	if err := bulk.Error(errs); err != nil {
 		return nil, err

@@ -8,7 +8,6 @@ import (
 	"jeton/fsm"
 	"jeton/internal/testing/servicetest"
 	"jeton/internal/testing/testkit"
-	"jeton/security/account"
 )
 
 func TestARepeatedCreateDoesNotConflictWithItself(t *testing.T) {
@@ -91,7 +90,7 @@ func TestAChangeThatAnOlderMemberDoesNotSupportIsRefusedWithItsName(t *testing.T
 	first, second, third := mixed(t)
 	third.Dead = true
 	for _, asked := range []*node{first, second} {
-		_, again, err := asked.Service.Propose(t.Context(), later)
+		_, again, err := asked.AsNode().Propose(t.Context(), later)
 		expectError(t, err, &UpgradeError{Older: []string{"node-1"}, Unreachable: []string{"node-2"}})
 		if again || !errors.Is(err, ErrUpgradeFirst) {
 			t.Errorf("again %v, %v: want ErrUpgradeFirst", again, err)
@@ -123,7 +122,7 @@ func TestAChangeWaitsForALevelThatAllMembersSupport(t *testing.T) {
 	n.bootstrapAtFirstLevel(w.Secret(password))
 	raised := make(chan error, 1)
 	time.AfterFunc(200*time.Millisecond, func() {
-		_, _, err := n.Propose(t.Context(), &fsm.RaiseLevel{Level: fsm.Level, Members: []string{"id-0"}})
+		_, _, err := n.AsNode().Propose(t.Context(), &fsm.RaiseLevel{Level: fsm.Level, Members: []string{"id-0"}})
 		raised <- err
 	})
 	if err := errors.Join(n.CheckLevel(t.Context(), &fsm.DeleteServiceToken{}), <-raised); err != nil {
@@ -139,40 +138,6 @@ func TestARefusalBelowTheFloorNamesTheMemberThatIsDown(t *testing.T) {
 	w.node().Dead = true
 	n.bootstrapAtFirstLevel(w.Secret(password))
 	expectError(t, n.CheckLevel(t.Context(), &fsm.DeleteServiceToken{}), &UpgradeError{Unreachable: []string{"node-1"}})
-}
-
-type anyURL struct{}
-
-func (anyURL) AuditedURL() (path, query string) { return "/", "" }
-
-func TestAChangeNeedsEveryPrivilegeThatItsRequestWasAuthorizedFor(t *testing.T) {
-	n := oneNode(t)
-	n.role("both", "manage_token", "monitor")
-	who := n.user("ann", "both")
-	ctx := WithRequest(t.Context(), &Request{ID: "id", URL: anyURL{}})
-	propose := func() error {
-		_, _, err := n.Propose(ctx, &fsm.DeleteRole{Name: "absent"})
-		return err
-	}
-	if err := propose(); !errors.Is(err, errNotAuthorized) {
-		t.Errorf("without any authorization: %v", err)
-	}
-	if err := errors.Join(n.Authorize(ctx, who, account.ActionCreateToken), n.Authorize(ctx, who, account.ActionHealth), propose()); err != nil {
-		t.Fatal(err)
-	}
-	n.role("both", "monitor")
-	if err := propose(); !isPermissionError(err) {
-		t.Errorf("without the first privilege: %v", err)
-	}
-}
-
-func TestAChangeThatNothingHasAuthorizedIsRefusedWhoeverAsks(t *testing.T) {
-	n := oneNode(t)
-	for name, request := range map[string]*Request{"a request without a URL": {ID: "r1"}, "another member": {Member: "id-1"}} {
-		if _, _, err := n.Propose(WithRequest(t.Context(), request), &fsm.DeleteUser{Name: "ann"}); !errors.Is(err, errNotAuthorized) {
-			t.Errorf("%s: %v", name, err)
-		}
-	}
 }
 
 func TestAConditionThatNoCommandEnforcesIsRefused(t *testing.T) {

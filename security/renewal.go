@@ -89,7 +89,8 @@ func (s *Service) currentRenewal(state *fsm.State, t *fsm.ServiceToken) RenewalS
 // and returns the status of that one. Repeating it with the same hash is harmless. A different hash
 // shows a second holder, who is refused and reported. Errors include *EarlyRenewalError.
 func (s *Service) RenewOwnToken(ctx context.Context, who Identity, hash string) (RenewalStatus, error) {
-	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
+	perm, err := s.AuthorizeChange(ctx, who, account.ActionAuthenticate)
+	if err != nil {
 		return RenewalStatus{}, err
 	}
 	next := fsm.Sensitive(hash)
@@ -113,7 +114,7 @@ func (s *Service) RenewOwnToken(ctx context.Context, who Identity, hash string) 
 		case t.Hash == next:
 			return s.currentRenewal(state, t), nil
 		case t.Hash != *holder.secret:
-			return RenewalStatus{}, s.refuseSecondHolder(ctx, holder)
+			return RenewalStatus{}, s.refuseSecondHolder(ctx, perm, holder)
 		case status.DueInMillis > 0:
 			return RenewalStatus{}, &EarlyRenewalError{time.Duration(status.DueInMillis) * time.Millisecond}
 		}
@@ -122,7 +123,7 @@ func (s *Service) RenewOwnToken(ctx context.Context, who Identity, hash string) 
 			Account: t.Account, Name: t.Name, From: t.Hash, Hash: next,
 			Now: s.now().UnixMilli(), Lifetime: state.NextLifetime(t), Address: addressOf(ctx),
 		}
-		switch code, _, err := s.Propose(ctx, c); {
+		switch code, _, err := perm.Propose(ctx, c); {
 		case err != nil:
 			return RenewalStatus{}, err
 		case code == fsm.OK: // the old value may have expired by now
@@ -143,11 +144,11 @@ func checkNextHash(hash string, presented proof) error {
 }
 
 // refuseSecondHolder reports once for each value, so that a holder that keeps trying adds nothing to the log.
-func (s *Service) refuseSecondHolder(ctx context.Context, holder Identity) error {
+func (s *Service) refuseSecondHolder(ctx context.Context, perm Permission, holder Identity) error {
 	t := holder.serviceToken
 	if t.Renewal.SecondHolder.At < t.Renewal.At {
 		report := fsm.SecondHolder{At: max(s.now().UnixMilli(), t.Renewal.At), RenewedFrom: t.Renewal.Address, RefusedFrom: addressOf(ctx)}
-		if _, _, err := s.Propose(ctx, &fsm.ReportSecondHolder{Account: t.Account, Name: t.Name, Hash: t.Hash, Report: report}); err != nil {
+		if _, _, err := perm.Propose(ctx, &fsm.ReportSecondHolder{Account: t.Account, Name: t.Name, Hash: t.Hash, Report: report}); err != nil {
 			return err
 		}
 	}

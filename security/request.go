@@ -2,7 +2,6 @@ package security
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -34,75 +33,8 @@ type Request struct {
 	Gateway interface{ Audited() audit.Gateway }
 
 	mu      sync.Mutex
-	caller  *Identity // of the last authorization
-	granted []string  // actions that were audited as granted
+	granted []string // actions that were audited as granted
 
-	changer *Identity // the identity that makes the request's changes
-	needs   []string  // all actions that it was authorized for
-	claims  []claim   // and all that a delegation has permitted
-	exempt  bool      // its changes need no privilege
-}
-
-// allow records that the request's changes depend on this identity being allowed the action.
-func (r *Request) allow(who Identity, action string) {
-	if r == nil {
-		return
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.changer = new(who); !slices.Contains(r.needs, action) {
-		r.needs = append(r.needs, action)
-	}
-}
-
-// allowClaim is allow for what a delegation has permitted.
-func (r *Request) allowClaim(who Identity, c claim) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.changer = new(who); !slices.ContainsFunc(r.claims, c.equal) {
-		r.claims = append(r.claims, c)
-	}
-}
-
-// mayBeDelegated reports whether a delegation has permitted the request, or another member has
-// forwarded it, which does not say who asked.
-func (r *Request) mayBeDelegated() bool {
-	if r == nil {
-		return false
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return len(r.claims) > 0 || r.Member != ""
-}
-
-// errNotAuthorized is a mistake in an operation.
-var errNotAuthorized = errors.New("an operation has proposed a change without authorizing its caller")
-
-// allowed returns what allow has recorded. It fails for every request that nothing has authorized,
-// from a client or from a member. Without a request, this node acts by itself, which needs no privilege.
-func (r *Request) allowed() (who Identity, actions []string, claims []claim, err error) {
-	if r == nil {
-		return Identity{}, nil, nil, nil
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.needs)+len(r.claims) == 0 && !r.exempt {
-		return Identity{}, nil, nil, errNotAuthorized
-	}
-	if r.changer != nil {
-		who = *r.changer
-	}
-	return who, r.needs, r.claims, nil
-}
-
-// CompleteAnyway lets an operation finish what it has begun even if the caller loses its
-// privileges meanwhile: from now on, Propose does not check them for this request.
-func CompleteAnyway(ctx context.Context) {
-	if r := requestOf(ctx); r != nil {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.needs, r.claims, r.exempt = nil, nil, true
-	}
 }
 
 type requestKey struct{}
@@ -111,10 +43,6 @@ type requestKey struct{}
 func WithRequest(ctx context.Context, r *Request) context.Context {
 	return context.WithValue(ctx, requestKey{}, r)
 }
-
-// asNodeItself returns a context for a change that this node makes on its own behalf while it serves a request. The
-// context hides the request, so Propose checks no caller's privileges, and the audit log names no caller.
-func asNodeItself(ctx context.Context) context.Context { return WithRequest(ctx, nil) }
 
 // requestOf returns nil if the context has no request.
 func requestOf(ctx context.Context) *Request {
@@ -137,36 +65,19 @@ func RequestID(ctx context.Context) string {
 	return ""
 }
 
-// noteDecision records the caller and the decision. It returns false if this request was
-// already granted the action: a request that waits is authorized repeatedly.
-func (r *Request) noteDecision(who Identity, action string, granted bool) (first bool) {
+// noteGranted returns false if this request was already granted the action: a request that waits is authorized
+// repeatedly.
+func (r *Request) noteGranted(action string) (first bool) {
 	if r == nil {
 		return true
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.caller = &who
-	if !granted {
-		return true
-	}
 	if slices.Contains(r.granted, action) {
 		return false
 	}
 	r.granted = append(r.granted, action)
 	return true
-}
-
-// lastCaller returns the caller of the last decision; zero if there was none.
-func (r *Request) lastCaller() Identity {
-	if r == nil {
-		return Identity{}
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.caller == nil {
-		return Identity{}
-	}
-	return *r.caller
 }
 
 // Report describes how a request was decided.

@@ -164,16 +164,16 @@ func New(c Config) (*Service, error) {
 		Unreported: s.noteUnreported,
 	})
 	s.guardUses = newGuardUses(s.audit, c.Lending.HasLent)
-	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory, new(atomic.Uint64), semaphore.NewWeighted(1), newLogSpace(c, s.directory), c.Memory}
+	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory, new(atomic.Uint64), semaphore.NewWeighted(1), newLogSpace(c, s.directory), c.Memory, c.Bounds.Reached}
 	s.outages = outage.New(outage.Config{
 		Node: sync.OnceValue(func() string { return c.Peers.Self().ID }), State: c.State, Permit: s.replica.Permit,
 		Propose: s.proposeOutages, CheckMember: s.checkMember, Lender: s.lender, Now: c.Now, Reached: c.Bounds.Reached, Logger: s.logger,
 	})
 	s.fleet = jetonfleet.New(jetonfleet.Config{
-		State: c.State.Current, BudgetOf: s.budgetOf, Ask: s.askAboutFleet, Ready: s.replica.Ready, Propose: s.proposer.outcomeOf, Now: c.Now,
+		State: c.State.Current, BudgetOf: s.budgetOf, Ask: s.askAboutFleet, Ready: s.replica.Ready, Propose: s.AsNode().Outcome, Now: c.Now,
 		ServiceURL: s.serviceURLFor,
 	})
-	s.keys = issuerkeys.NewKeyKeeper(c.State, s.proposer.outcomeOf, s.askForKeys, c.Now)
+	s.keys = issuerkeys.NewKeyKeeper(c.State, s.AsNode().Outcome, s.askForKeys, c.Now)
 	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, unknown, c.Now}
 	s.jwts = jwtverify.New(s.replica, &s.directory.issuers, slowhash.NewVerifier(source), s.keys.UnknownKey, c.Now)
 	s.oauth = &oauthServer{
@@ -185,7 +185,7 @@ func New(c Config) (*Service, error) {
 		authenticator: s.authenticator,
 		recognize:     s.recognize,
 		proposer:      s.proposer,
-		ledger:        &oauthledger.Ledger{State: c.State, Propose: s.proposer.outcomeOf, Timeout: c.Tokens.Timeout, Now: c.Now, Reached: c.Bounds.Reached},
+		ledger:        &oauthledger.Ledger{State: c.State, Timeout: c.Tokens.Timeout, Now: c.Now, Reached: c.Bounds.Reached},
 		audit:         s.audit,
 		now:           c.Now,
 	}

@@ -22,8 +22,7 @@ func (s *Service) ExplainService(ctx context.Context, who Identity, name string,
 	if !who.MayOn(action, name) && q.Account != "" && who.MayOn(readAccount, q.Account) {
 		action, about = readAccount, q.Account
 	}
-	ctx, err := s.authorizeAccounts(ctx, who, action, about)
-	if err != nil {
+	if _, err := s.authorizeAccounts(ctx, who, action, about); err != nil {
 		return service.Explanation{}, err
 	}
 	if namespace, local, _ := strings.Cut(q.Account, "/"); q.Account != "" && account.CheckServiceName(namespace, local) != nil && builtInAccount(q.Account) == nil {

@@ -48,19 +48,21 @@ func (s *Service) authorizeRoot(ctx context.Context, who Identity, name string) 
 // RotateServiceRoots replaces the roots of all services, without an overlap. Once it returns, every login has the
 // new root.
 func (s *Service) RotateServiceRoots(ctx context.Context, who Identity) error {
-	if err := s.Authorize(ctx, who, account.ActionRotateCA); err != nil {
+	perm, err := s.AuthorizeChange(ctx, who, account.ActionRotateCA)
+	if err != nil {
 		return err
 	}
-	_, _, err := s.Propose(ctx, &fsm.RotateRootSecret{Secret: newRootSecret()})
+	_, _, err = perm.Propose(ctx, &fsm.RotateRootSecret{Secret: newRootSecret()})
 	return err
 }
 
 // RotateServiceRoot is RotateServiceRoots for one service. Errors include *NotFoundError.
 func (s *Service) RotateServiceRoot(ctx context.Context, who Identity, name string) error {
-	if err := s.Authorize(ctx, who, account.ActionRotateCA); err != nil {
+	perm, err := s.AuthorizeChange(ctx, who, account.ActionRotateCA)
+	if err != nil {
 		return err
 	}
-	switch code, _, err := s.Propose(ctx, &fsm.RotateServiceRoot{Service: name, Salt: rand.Text()}); {
+	switch code, _, err := perm.Propose(ctx, &fsm.RotateServiceRoot{Service: name, Salt: rand.Text()}); {
 	case err != nil:
 		return err
 	case code == fsm.NotFound:
@@ -85,7 +87,7 @@ func (p *proposer) createRootSecret(ctx context.Context) error {
 		return nil
 	}
 	// The secret is this node's change, which needs no privilege of the caller.
-	_, err := p.outcomeOf(asNodeItself(ctx), &fsm.CreateRootSecret{Secret: newRootSecret()})
+	_, err := p.AsNode().Outcome(ctx, &fsm.CreateRootSecret{Secret: newRootSecret()})
 	return err
 }
 

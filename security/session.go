@@ -30,17 +30,18 @@ const maxSessions = 1000
 
 // StartSession creates a session of the caller.
 func (s *Service) StartSession(ctx context.Context, who Identity) (IssuedToken, error) {
-	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
+	perm, err := s.AuthorizeChange(ctx, who, account.ActionAuthenticate)
+	if err != nil {
 		return IssuedToken{}, err
 	}
 	now := s.now().UnixMilli()
 	recent := func(t *fsm.OAuthToken) bool { return isSession(t) && t.Expires > now }
-	err := s.oauth.checkLimit(ctx, fsm.Owner{Username: who.Username, Realm: who.Realm.Name}, maxSessions, recent,
+	err = s.oauth.checkLimit(ctx, fsm.Owner{Username: who.Username, Realm: who.Realm.Name}, maxSessions, recent,
 		fmt.Sprintf("[%s] has signed in %d times within an hour, the limit: try again later", who.Username, maxSessions))
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	return s.oauth.issue(ctx, fsm.Client{Username: who.Username, Realm: realmConsole}, who, false)
+	return s.oauth.issue(ctx, perm, fsm.Client{Username: who.Username, Realm: realmConsole}, who, false)
 }
 
 // SessionOfToken returns the session for a token that somebody signs in with: a new one for a service
@@ -71,9 +72,10 @@ func (s *Service) AuthenticateSession(ctx context.Context, session token.Secret)
 
 // EndSession revokes the caller's session at all nodes.
 func (s *Service) EndSession(ctx context.Context, who Identity, session token.Secret) error {
-	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
+	perm, err := s.AuthorizeChange(ctx, who, account.ActionAuthenticate)
+	if err != nil {
 		return err
 	}
-	_, err := s.oauth.invalidateOne(ctx, session, token.AccessToken)
+	_, err = s.oauth.invalidateOne(ctx, perm, session, token.AccessToken)
 	return err
 }

@@ -82,7 +82,7 @@ func (s *Service) RenewServiceToken(ctx context.Context, who Identity, namespace
 
 func (s *Service) tryRotation(ctx context.Context, who Identity, namespace, service, name string, r Rotation) (CreatedToken, error) {
 	action := account.TokenAction(namespace, account.ActionRotateServiceToken)
-	ctx, _, err := s.authorizeClaim(ctx, who, claim{action: action, accounts: []string{namespace + "/" + service}, enrolls: r.EnrollWithin != 0})
+	perm, err := s.authorizeClaim(ctx, who, claim{action: action, accounts: []string{namespace + "/" + service}, enrolls: r.EnrollWithin != 0})
 	if err != nil {
 		return CreatedToken{}, err
 	}
@@ -117,12 +117,12 @@ func (s *Service) tryRotation(ctx context.Context, who Identity, namespace, serv
 			r.Expiration = min(r.Expiration, time.Duration(longest)*time.Millisecond)
 		}
 	}
-	return s.rotate(ctx, who, record, token.Bearer{Namespace: namespace, Service: service, Name: name, Secret: token.NewSecret()}, r)
+	return s.rotate(ctx, perm, record, token.Bearer{Namespace: namespace, Service: service, Name: name, Secret: token.NewSecret()}, r)
 }
 
 // rotate proposes the new secret.
-func (s *Service) rotate(ctx context.Context, who Identity, record *fsm.ServiceToken, b token.Bearer, r Rotation) (CreatedToken, error) {
-	now, renewable := s.now(), record.Renewal != nil
+func (s *Service) rotate(ctx context.Context, perm Permission, record *fsm.ServiceToken, b token.Bearer, r Rotation) (CreatedToken, error) {
+	who, now, renewable := perm.Caller(), s.now(), record.Renewal != nil
 	if r.Renewable != nil {
 		renewable = *r.Renewable
 	}
@@ -159,7 +159,7 @@ func (s *Service) rotate(ctx context.Context, who Identity, record *fsm.ServiceT
 	}
 	var enrollment token.Enrollment
 	enrollment, c.Enrollment = s.newEnrollment(who, b, r.EnrollWithin)
-	code, again, err := s.Propose(ctx, c)
+	code, again, err := perm.Propose(ctx, c)
 	switch {
 	case err != nil:
 		return CreatedToken{}, err

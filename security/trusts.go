@@ -48,7 +48,7 @@ func (s *Service) Trusts(ctx context.Context, who Identity, f TrustFilter) ([]tr
 	if f.Account != "" {
 		c.accounts = []string{f.Account}
 	}
-	ctx, visible, err := s.authorizeClaim(ctx, who, c)
+	perm, err := s.authorizeClaim(ctx, who, c)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func (s *Service) Trusts(ctx context.Context, who Identity, f TrustFilter) ([]tr
 		return nil, err
 	}
 	return listing.Trusts(state, f.Account, func(t *fsm.Trust) bool {
-		return (f.Name == "" || t.Name == f.Name) && (f.Issuer == "" || t.Issuer == f.Issuer) && unused(listing.TrustTouched(t)) && visible.has(t.Account) &&
+		return (f.Name == "" || t.Name == f.Name) && (f.Issuer == "" || t.Issuer == f.Issuer) && unused(listing.TrustTouched(t)) && perm.Visible().has(t.Account) &&
 			(!f.Exposed || len(stored.TrustSettings(t).Exposures(issuerOf(state, t.Issuer))) > 0)
 	}), nil
 }

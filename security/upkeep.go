@@ -31,7 +31,7 @@ func (s *Service) ManyUses() <-chan struct{} { return s.uses.Many() }
 // NoteUses proposes the uses of tokens and trusts on this node that the state does not have yet,
 // up to 1000 in one entry. After an error, the next call proposes them again.
 func (s *Service) NoteUses(ctx context.Context) error {
-	return s.uses.Record(ctx, s.state, s.proposer.outcomeOf)
+	return s.uses.Record(ctx, s.state, s.AsNode().Outcome)
 }
 
 // Purge drops the expired records, up to 500 in one entry; more is true if a restore has interrupted it.
@@ -42,11 +42,11 @@ func (s *Service) Purge(ctx context.Context) (more bool, err error) {
 	if reached.IsZero() {
 		return false, nil
 	}
-	if err := calls.Prune(ctx, s.state.Current(), reached, s.proposer.outcomeOf); err != nil {
+	if err := calls.Prune(ctx, s.state.Current(), reached, s.AsNode().Outcome); err != nil {
 		return false, err
 	}
 	state := s.state.Current()
-	p := purge.Purger{Now: s.now(), Reached: reached, Latest: s.bounds.Latest(), Propose: s.proposer.outcomeOf, Current: s.state.Current, Logger: s.logger}
+	p := purge.Purger{Now: s.now(), Reached: reached, Latest: s.bounds.Latest(), Propose: s.AsNode().Outcome, Current: s.state.Current, Logger: s.logger}
 	if more, err := p.Run(ctx, state, s.mayBeOpen(ctx, state)); more || err != nil {
 		return more, err
 	}

@@ -119,7 +119,7 @@ const password = "correct horse: battery staple"
 // propose proposes a command without a use case.
 func (n *node) propose(c fsm.Command) {
 	n.world.T.Helper()
-	code, _, err := n.Service.Propose(n.world.T.Context(), c)
+	code, _, err := n.AsNode().Propose(n.world.T.Context(), c)
 	if err != nil || code != fsm.OK && code != fsm.Replaced {
 		n.world.T.Fatalf("%T: outcome %q, %v", c, code, err)
 	}

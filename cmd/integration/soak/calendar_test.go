@@ -152,7 +152,7 @@ func (c *calendar) start(w *servicetest.World) {
 			Cluster: fsm.Cluster{UUID: fmt.Sprint("cluster-", c.newID()), Name: "calendar"}, CA: fsm.CA{Certificate: "the certificate", Key: servicetest.CAKey},
 			User: fsm.User{Name: security.ReservedUser, Password: fsm.Sensitive(password.Text())}, Member: fsm.Member(n.Member.Node),
 		}, &fsm.RaiseLevel{Level: fsm.Level, Members: []string{n.Member.ID}}} {
-			_, _, err := s.Propose(c.t.Context(), command)
+			_, _, err := s.AsNode().Propose(c.t.Context(), command)
 			c.must(err)
 		}
 	}

@@ -99,7 +99,7 @@ func unrecordedRefreshes(grants map[string][]*fsm.OAuthToken) map[string][]strin
 // A concurrent refresh may add a pair before its refresh token is invalidated, so RevokeGrant
 // repeats until it finds no new pair. Each round invalidates t's refresh token again: the barrier
 // of that command also covers what other requests have invalidated, and may not have confirmed yet.
-func (l *Ledger) RevokeGrant(ctx context.Context, t *fsm.OAuthToken) error {
+func (l *Ledger) RevokeGrant(ctx context.Context, perm Permission, t *fsm.OAuthToken) error {
 	seen := map[string]bool{}
 	for round := 0; ; round++ {
 		pairs := slices.DeleteFunc(pairsOfGrant(l.State.Current(), t), func(p *fsm.OAuthToken) bool { return seen[p.ID] })
@@ -119,7 +119,7 @@ func (l *Ledger) RevokeGrant(ctx context.Context, t *fsm.OAuthToken) error {
 			}
 		}
 		errs := make([]error, len(commands))
-		bulk.Concurrently(len(commands), func(i int) { errs[i] = l.Revoke(ctx, commands[i]) })
+		bulk.Concurrently(len(commands), func(i int) { errs[i] = l.Revoke(ctx, perm, commands[i]) })
 		if err := bulk.Error(errs); err != nil {
 			if round > 0 && !errors.Is(err, peer.ErrOutcomeUnknown) {
 				return fmt.Errorf("%w: only a part of the grant was revoked", peer.ErrOutcomeUnknown)
@@ -131,8 +131,8 @@ func (l *Ledger) RevokeGrant(ctx context.Context, t *fsm.OAuthToken) error {
 
 // Revoke proposes the invalidation even if the token is already invalid: the request that
 // invalidated it may not have reached every node.
-func (l *Ledger) Revoke(ctx context.Context, c fsm.InvalidateOAuthToken) error {
+func (l *Ledger) Revoke(ctx context.Context, perm Permission, c fsm.InvalidateOAuthToken) error {
 	c.By = rand.Text()
-	_, err := l.Propose(ctx, &c)
+	_, err := perm.Outcome(ctx, &c)
 	return err
 }

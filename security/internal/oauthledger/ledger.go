@@ -19,10 +19,14 @@ const (
 	RefreshWindow = 30 * time.Second
 )
 
+// Permission is a security.Permission.
+type Permission interface {
+	Outcome(context.Context, fsm.Command) (fsm.Code, error)
+}
+
 // Ledger changes the records of OAuth tokens.
 type Ledger struct {
 	State   *fsm.Machine
-	Propose func(context.Context, fsm.Command) (fsm.Code, error)
 	Timeout time.Duration // the lifetime of an access token
 	Now     func() time.Time
 	Reached func() time.Time // see security.TimeBounds
@@ -44,7 +48,7 @@ func (l *Ledger) RecordOf(pair token.Pair, owner fsm.Owner, client fsm.Client, l
 }
 
 // InvalidateOne invalidates an access token or a refresh token, even if it has expired.
-func (l *Ledger) InvalidateOne(ctx context.Context, secret token.Secret, kind token.OAuthKind) (fsm.Code, error) {
+func (l *Ledger) InvalidateOne(ctx context.Context, perm Permission, secret token.Secret, kind token.OAuthKind) (fsm.Code, error) {
 	named, _ := token.ParseOAuth(secret)
 	if _, ok := l.State.Current().OAuthToken(named.ID); !ok {
 		return fsm.NotFound, nil // without a log entry
@@ -55,22 +59,22 @@ func (l *Ledger) InvalidateOne(ctx context.Context, secret token.Secret, kind to
 	} else {
 		c.Refresh = hash
 	}
-	return l.Propose(ctx, c)
+	return perm.Outcome(ctx, c)
 }
 
 // RevokePresented revokes an access token alone, and a refresh token with all tokens of its grant.
-func (l *Ledger) RevokePresented(ctx context.Context, t *fsm.OAuthToken, kind token.OAuthKind) error {
+func (l *Ledger) RevokePresented(ctx context.Context, perm Permission, t *fsm.OAuthToken, kind token.OAuthKind) error {
 	if kind == token.RefreshToken {
-		return l.RevokeGrant(ctx, t)
+		return l.RevokeGrant(ctx, perm, t)
 	}
-	return l.Revoke(ctx, fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access})
+	return l.Revoke(ctx, perm, fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access})
 }
 
 // InvalidateAll invalidates all valid tokens, and counts them. An empty name means all names.
-func (l *Ledger) InvalidateAll(ctx context.Context, username, realm string) (done int, err error) {
+func (l *Ledger) InvalidateAll(ctx context.Context, perm Permission, username, realm string) (done int, err error) {
 	// Without a time, the command also marks expired tokens, which may still have open requests at a guard.
 	c, now := &fsm.InvalidateOAuthTokens{Username: username, Realm: realm, By: rand.Text()}, l.Now().UnixMilli()
-	if _, err := l.Propose(ctx, c); err != nil {
+	if _, err := perm.Outcome(ctx, c); err != nil {
 		return 0, err
 	}
 	for t := range l.State.Current().OAuthTokens() {

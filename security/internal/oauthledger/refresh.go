@@ -35,7 +35,7 @@ func (l *Ledger) UnknownRefresh(presented token.OAuth) error {
 
 // Refresh proposes a new pair that is narrowed to the roles, and returns it with the time for which
 // its access token is valid. If another refresh was applied first, it returns that one's pair.
-func (l *Ledger) Refresh(ctx context.Context, client fsm.Client, old *fsm.OAuthToken, roles []string, presented token.Secret) (token.Pair, time.Duration, error) {
+func (l *Ledger) Refresh(ctx context.Context, perm Permission, client fsm.Client, old *fsm.OAuthToken, roles []string, presented token.Secret) (token.Pair, time.Duration, error) {
 	owner, err := successorOwner(old)
 	if err != nil {
 		return token.Pair{}, 0, err
@@ -47,7 +47,7 @@ func (l *Ledger) Refresh(ctx context.Context, client fsm.Client, old *fsm.OAuthT
 	}
 	record := l.RecordOf(pair, owner, client, l.Timeout)
 	record.Roles, record.Audiences = roles, old.Audiences
-	code, err := l.Propose(ctx, &fsm.RefreshOAuthToken{
+	code, err := perm.Outcome(ctx, &fsm.RefreshOAuthToken{
 		ID:      old.ID,
 		Refresh: old.Refresh,
 		Client:  client,
