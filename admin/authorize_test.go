@@ -232,7 +232,7 @@ var withoutIdentity = map[string]string{
 // Nothing may be looked at before the identity.
 func TestNoOperationForgetsTheCheck(t *testing.T) {
 	n := oneNode(t)
-	operations := servicetest.Operations[security.Identity](t, n.Service, withoutIdentity)
+	operations := servicetest.Operations[security.Identity](t, withoutIdentity, n.Service)
 	for _, o := range operations {
 		if err := o.Call(t.Context(), security.Identity{}); !isPermissionError(err) {
 			t.Errorf("%s does not refuse the zero identity: %v", o.Name, err)
@@ -253,7 +253,7 @@ func isPermissionError(err error) bool {
 func TestEveryOperationAuditsItsAuthorization(t *testing.T) {
 	n := oneNode(t)
 	for want, who := range map[string]security.Identity{"access_denied": nobody, "access_granted": n.operator} {
-		for _, o := range servicetest.Operations[security.Identity](t, n.Service, withoutIdentity) {
+		for _, o := range servicetest.Operations[security.Identity](t, withoutIdentity, n.Service) {
 			n.Audited.Recorded()
 			_ = o.Call(security.WithRequest(t.Context(), &security.Request{ID: "r1"}), who)
 			access := slices.DeleteFunc(n.Audited.Recorded(), func(s string) bool { return !strings.HasPrefix(s, "access_") })

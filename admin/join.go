@@ -121,7 +121,7 @@ func (s *Service) joinToken(state *fsm.State, tokenID string, secret token.Secre
 	if !ok || !token.VerifyText(t.Hash.Reveal(), secret) {
 		return nil, &NodeError{NodeDenied, "the join token is unknown or has expired; " + useNewToken}
 	}
-	if t.UsedBy == "" && !s.security.CreatorMayInvite(state, t) {
+	if t.UsedBy == "" && !s.security.Directory().CreatorMayInvite(state, t) {
 		return nil, &NodeError{NodeDenied, "the user who created the join token may no longer create one; " + useNewToken}
 	}
 	return t, nil

@@ -26,7 +26,7 @@ func TestTheTokensThatARestoreNamesCanBeRotatedForAWeek(t *testing.T) {
 		n.world.Later(d)
 		_, err := n.security.Purge(t.Context())
 		n.must(err)
-		_, err = n.security.RotateServiceToken(t.Context(), n.operator, "elastic", "kibana", name, nil)
+		_, err = n.security.RenewServiceToken(t.Context(), n.operator, "elastic", "kibana", name, security.Rotation{})
 		return err
 	}
 	n.must(rotateAfter(6*day, "early"))

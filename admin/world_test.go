@@ -58,7 +58,7 @@ func (w *world) node() *node {
 	w.T.Cleanup(fileUsers.Close)
 	fileRoles := rolefile.OpenOn(machine.Machine{}, filepath.Join(dir, "roles.yml"), n.Logger)
 	w.T.Cleanup(fileRoles.Close)
-	s, err := security.New(security.Config{
+	s, err := security.New(security.ServiceConfig{Config: security.Config{
 		Auditor:         n.Audited,
 		Log:             n.Log,
 		Peers:           n.Peers,
@@ -69,7 +69,7 @@ func (w *world) node() *node {
 		PasswordHashing: hashing,
 		AuthTimeout:     time.Second,
 		Now:             w.Clock,
-	})
+	}})
 	n.must(err)
 	n.Service = New(Config{
 		Security:        s,

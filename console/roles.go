@@ -237,7 +237,7 @@ func (c *console) createRole(r *request) (done, error) {
 	if err = cmp.Or(r.refuseTokens("role"), err); err != nil {
 		return done{}, err
 	}
-	ctx, err := c.Security.IfUnchanged(r.Context(), security.RoleRecord, name)
+	ctx, err := c.Security.IfAsNow(r.Context(), nil, name)
 	if err != nil {
 		return done{}, err
 	}
@@ -256,7 +256,7 @@ func (c *console) createRole(r *request) (done, error) {
 }
 
 func (c *console) changeRole(r *request) (done, error) {
-	ctx, err := c.Security.IfUnchanged(r.Context(), security.RoleRecord, r.FormValue("role"))
+	ctx, err := c.Security.IfAsNow(r.Context(), nil, r.FormValue("role"))
 	if err != nil {
 		return done{}, err
 	}

@@ -176,7 +176,7 @@ func emptyWorld(change ...func(*security.Config)) *world {
 	for _, c := range change {
 		c(&config)
 	}
-	w.Service, err = security.New(config)
+	w.Service, err = security.New(security.ServiceConfig{Config: config})
 	must(err)
 	w.admin = admin.New(admin.Config{
 		Security: w.Service, Peers: members{w}, State: w.log.state, PasswordHashing: hashing,

@@ -298,7 +298,7 @@ func (n *Node) openServices() error {
 	if n.audit != nil {
 		auditor = searchableLog{n.audit, n.crashes}
 	}
-	n.security, err = security.New(security.Config{
+	n.security, err = security.New(security.ServiceConfig{Config: security.Config{
 		Log:             n.adapter,
 		Peers:           n.adapter,
 		State:           n.state,
@@ -308,19 +308,15 @@ func (n *Node) openServices() error {
 		PasswordHashing: hashing,
 		Tokens:          security.TokenService{Enabled: s.TokenService(), Timeout: s.TokenTimeout, LoginLifetime: s.LoginLifetime},
 		RequireTLS:      s.ProductionWithoutTLS(),
-		ServesTLS:       s.HTTPTLS(),
 		AuthTimeout:     s.AuthTimeout,
-		DefaultIssuer:   n.opts.DefaultIssuer,
-		Provider:        provider.Described(),
 		Auditor:         auditor,
-		Lending:         n.lending(),
 		Now:             n.clock.Now,
 		Bounds:          n.clock,
 		Disk:            n.reserve,
 		SnapshotOverdue: n.adapter.snapshotOverdue,
 		Memory:          n.memory,
 		Logger:          n.log,
-	})
+	}, ServesTLS: s.HTTPTLS(), DefaultIssuer: n.opts.DefaultIssuer, Provider: provider.Described(), Lending: n.lending()})
 	if err != nil {
 		return err
 	}

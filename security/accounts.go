@@ -44,14 +44,14 @@ type Author struct {
 // PutServiceAccount creates or replaces a user-managed service account. Its roles need not
 // exist, and may grant more than the caller holds: a caller that may put accounts may put
 // roles too, and a delegate gives only those of its delegation.
-func (s *Service) PutServiceAccount(ctx context.Context, who Identity, namespace, service string, a AccountSettings) (created bool, err error) {
+func (s *recordsService) PutServiceAccount(ctx context.Context, who Identity, namespace, service string, a AccountSettings) (created bool, err error) {
 	created, _, err = s.Put(ctx, who, resource.Accounts, resource.Name{namespace, service}, (*account.Settings)(&a))
 	return created, err
 }
 
 // DeleteServiceAccount removes a user-managed service account. An account with tokens or
 // trusts is removed only with force, and its trusts with it; the tokens stay, but are no longer accepted.
-func (s *Service) DeleteServiceAccount(ctx context.Context, who Identity, namespace, service string, force bool) (found bool, err error) {
+func (s *recordsService) DeleteServiceAccount(ctx context.Context, who Identity, namespace, service string, force bool) (found bool, err error) {
 	return s.Delete(ctx, who, resource.Accounts, resource.Name{namespace, service}, force)
 }
 
@@ -59,12 +59,12 @@ func (s *Service) DeleteServiceAccount(ctx context.Context, who Identity, namesp
 // of the types, sorted by principal. Without types (nil) it lists both types if there is a
 // namespace, else only BuiltIn accounts: clients that do not ask for types expect no
 // others. An unknown namespace or service has no accounts.
-func (s *Service) ServiceAccounts(ctx context.Context, who Identity, namespace, service string, types []string) ([]ServiceAccount, error) {
-	visible, err := s.authorizeList(ctx, who, account.ActionGetServiceAccounts)
+func (s *recordsService) ServiceAccounts(ctx context.Context, who Identity, namespace, service string, types []string) ([]ServiceAccount, error) {
+	visible, err := s.core.authorizeList(ctx, who, account.ActionGetServiceAccounts)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.CheckTLS(featureServiceAccounts); err != nil {
+	if err := s.core.CheckTLS(featureServiceAccounts); err != nil {
 		return nil, err
 	}
 	const all = "[" + BuiltIn + ", " + UserManaged + "]"
@@ -86,7 +86,7 @@ func (s *Service) ServiceAccounts(ctx context.Context, who Identity, namespace, 
 		list = builtInAccounts()
 	}
 	if slices.Contains(types, UserManaged) {
-		state, err := s.Fresh(ctx)
+		state, err := s.core.Fresh(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -143,29 +143,20 @@ func authorOf(c *fsm.Creator) *Author {
 	return &Author{Username: c.Principal, Realm: c.Realm, RealmType: realmType(c.Realm)}
 }
 
-func realmType(name string) string {
-	for _, r := range []Realm{realmReserved, realmFile, realmNative, realmServiceAccount, realmPeople} {
-		if r.Name == name {
-			return r.Type
-		}
-	}
-	return ""
-}
-
 // QueryServiceAccounts searches the user-managed service accounts.
-func (s *Service) QueryServiceAccounts(ctx context.Context, who Identity, body []byte) (query.Page[ServiceAccount], error) {
-	visible, err := s.authorizeList(ctx, who, account.ActionQueryServiceAccount)
+func (s *recordsService) QueryServiceAccounts(ctx context.Context, who Identity, body []byte) (query.Page[ServiceAccount], error) {
+	visible, err := s.core.authorizeList(ctx, who, account.ActionQueryServiceAccount)
 	if err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
-	if err := s.CheckTLS(featureServiceAccounts); err != nil {
+	if err := s.core.CheckTLS(featureServiceAccounts); err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
 	search, err := query.Parse(body, listing.AccountFields)
 	if err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
-	state, err := s.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
@@ -185,4 +176,28 @@ func accountIndex(state *fsm.State, v visible) query.Index[*fsm.ServiceAccount] 
 		Name:   func(i int) string { return at(i).Name },
 		Record: func(a *fsm.ServiceAccount) query.Record { return listing.AccountRecord(a, realmType) },
 	}
+}
+
+// The features that need TLS in production mode, by Elasticsearch's names.
+const (
+	featureServiceAccounts = "get service accounts"
+	featurePutAccount      = "put service account"
+	featureDeleteAccount   = "delete service account"
+)
+
+// SearchServiceAccounts returns a page of the user-managed and built-in service accounts.
+func (s *recordsService) SearchServiceAccounts(ctx context.Context, who Identity, q NameSearch) (Page[ServiceAccount], error) {
+	visible, err := s.core.authorizeList(ctx, who, account.ActionGetServiceAccounts)
+	if err != nil {
+		return Page[ServiceAccount]{}, err
+	}
+	if err := s.core.CheckTLS(featureServiceAccounts); err != nil {
+		return Page[ServiceAccount]{}, err
+	}
+	state, err := s.core.Fresh(ctx)
+	if err != nil {
+		return Page[ServiceAccount]{}, err
+	}
+	builtIn := slices.DeleteFunc(builtInAccounts(), func(a ServiceAccount) bool { return !visible.has(a.Principal) })
+	return pageOf(q, listing.Shown(accountIndex(state, visible), shownAccount), indexOf(builtIn, func(a ServiceAccount) string { return a.Principal })), nil
 }

@@ -9,13 +9,13 @@ import (
 
 // Addresses returns the cluster's UUID, and the HTTP addresses that its members publish. Enrolled machines follow
 // the nodes with it, so it needs no privilege.
-func (s *Service) Addresses(ctx context.Context, who Identity) (clusterUUID string, addresses []string, err error) {
+func (s *tokensService) Addresses(ctx context.Context, who Identity) (clusterUUID string, addresses []string, err error) {
 	if !s.isQuietPoll(who) {
-		if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
+		if err := s.core.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
 			return "", nil, err
 		}
 	}
-	state, err := s.Fresh(ctx) // a partitioned node must not make a machine drop the new members
+	state, err := s.core.Fresh(ctx) // a partitioned node must not make a machine drop the new members
 	if err != nil {
 		return "", nil, err
 	}

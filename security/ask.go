@@ -8,7 +8,6 @@ import (
 	"jeton/cluster/peer"
 	"jeton/internal/fanout"
 	"jeton/internal/filecompare"
-	"jeton/security/internal/filetokens"
 )
 
 // NodesHeader counts the nodes that a request to all nodes reached: `_nodes` on the wire.
@@ -31,11 +30,6 @@ const (
 	topicFileTokens  = "file_tokens"
 	topicNoteUses    = "note_uses"
 	topicFetchKeys   = "fetch_keys"
-	topicNoteCalls   = "note_calls"
-	topicOpenTokens  = "open_tokens"
-	topicGuards      = "guards"
-	topicUninformed  = "uninformed_guards"
-	topicLeaving     = "leaving"
 	topicClearCache  = "clear_cache"
 	topicClearRealms = "clear_realm_cache"
 	// TopicInfo asks a node about itself. Package admin answers it; this package needs
@@ -47,25 +41,19 @@ const (
 // reported.
 const AskTimeout = 2 * time.Second
 
+// unreachableTimeout replaces AskTimeout when a member has already failed to confirm the revocation.
+const unreachableTimeout = 300 * time.Millisecond
+
 // Topics returns the handlers of requests from other nodes.
-func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]byte, error) {
+func (s *Core) Topics() map[string]func(ctx context.Context, body []byte) ([]byte, error) {
 	return map[string]func(context.Context, []byte) ([]byte, error){
 		topicFileTokens: func(ctx context.Context, account []byte) ([]byte, error) {
-			return json.Marshal(filetokens.Names(ctx, s.files, string(account)))
+			return json.Marshal(s.directory.FileTokens(ctx, string(account)))
 		},
 		filecompare.Topic:  s.directory.fileDigests,
 		topicFileValue:     s.hasFileValue,
 		topicNoteUses:      s.noteUsesNow,
-		topicNoteCalls:     s.noteCallsNow,
-		topicOpenTokens:    s.listOpenTokens,
-		topicGuards:        s.localGuards,
-		topicFleet:         fanout.Handler(s.fleet.Respond),
-		topicLastHour:      fanout.Handler(s.localHour),
-		topicLastHours:     fanout.Handler(s.localHours),
-		topicUninformed:    s.uninformedGuards,
-		topicLeaving:       s.prepareToLeave,
 		topicExpiredTokens: s.listExpiredTokens,
-		topicAudit:         s.searchLocalAudit,
 		topicFetchKeys:     s.keys.Receive,
 		topicClearCache:    func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalCache(body) },
 		topicClearRealms:   func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalRealms(body) },
@@ -88,6 +76,7 @@ func Tally(answers []peer.Answer, take func(peer.Member, []byte) error) NodesHea
 	return nodesHeader(responses)
 }
 
+// nodesHeader counts the responses.
 func nodesHeader[T any](responses fanout.Responses[T]) NodesHeader {
 	var failures []NodeFailure
 	for _, r := range responses {

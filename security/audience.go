@@ -1,6 +1,7 @@
 package security
 
 import (
+	"cmp"
 	"slices"
 
 	"jeton/fsm"
@@ -14,8 +15,8 @@ type audienceIndex struct {
 }
 
 // listedAs returns the entries of oauth.audiences that are spellings of the audience.
-func (d *directory) listedAs(state *fsm.State, audience string) []string {
-	setting, index := state.TokenSettings().Audiences, d.audiences.Load()
+func (o *oauthServer) listedAs(state *fsm.State, audience string) []string {
+	setting, index := state.TokenSettings().Audiences, o.audiences.Load()
 	if len(setting) == 0 {
 		return nil
 	}
@@ -25,7 +26,7 @@ func (d *directory) listedAs(state *fsm.State, audience string) []string {
 			normal := resource.NormalAudience(entry)
 			index.entries[normal] = append(index.entries[normal], entry)
 		}
-		d.audiences.Store(index)
+		o.audiences.Store(index)
 	}
 	return index.entries[resource.NormalAudience(audience)]
 }
@@ -33,7 +34,7 @@ func (d *directory) listedAs(state *fsm.State, audience string) []string {
 // audiencesOf returns the audiences of a new token's record, or nil. A service's url counts as an entry of
 // oauth.audiences. The cluster's own name binds nothing unless it is such an entry: some clients must send an
 // audience, and have no other.
-func (d *directory) audiencesOf(state *fsm.State, requested []string) (bound []string, err error) {
+func (o *oauthServer) audiencesOf(state *fsm.State, requested []string) (bound []string, err error) {
 	urls := map[string]string{} // as requested, by their normal forms
 	for _, audience := range requested {
 		if audience != "" {
@@ -41,7 +42,7 @@ func (d *directory) audiencesOf(state *fsm.State, requested []string) (bound []s
 		}
 	}
 	for normal, audience := range urls {
-		if entries := d.listedAs(state, audience); entries != nil {
+		if entries := o.listedAs(state, audience); entries != nil {
 			// Keep both spellings, because resource servers compare aud exactly.
 			bound = append(append(bound, audience), entries...)
 			delete(urls, normal)
@@ -52,7 +53,8 @@ func (d *directory) audiencesOf(state *fsm.State, requested []string) (bound []s
 			break
 		}
 		if audience, is := urls[record.Unique]; is {
-			bound = append(bound, audience, d.policies.named(state, record.Name).URL)
+			spelling, _ := o.services.URL(state, record.Name)
+			bound = append(bound, audience, cmp.Or(spelling, audience))
 			delete(urls, record.Unique)
 		}
 	}
@@ -62,14 +64,4 @@ func (d *directory) audiencesOf(state *fsm.State, requested []string) (bound []s
 	}
 	slices.Sort(bound)
 	return slices.Compact(bound), nil
-}
-
-// confined reports whether the caller's token is valid only at its services.
-func (id Identity) confined() bool {
-	return id.Service != "" || len(id.Audiences) > 0
-}
-
-// validFor reports whether the caller's token may pass a gateway that states this audience.
-func (id Identity) validFor(audience string) bool {
-	return len(id.Audiences) == 0 || resource.HasAudience(id.Audiences, audience)
 }

@@ -13,7 +13,7 @@ func TestATokenOfAnEarlierReleaseForAServicesURLOpensOnlyThatService(t *testing.
 	n.putOrdersAt(orders)
 	owner := n.worker(nil)
 	owner.Audiences = []string{"", orders}
-	issued, err := n.oauth.issue(t.Context(), n.AsNode(), clientOf(owner), owner, false)
+	issued, err := n.issue(t.Context(), n.AsNode(), clientOf(owner), owner, false)
 	if err != nil {
 		t.Fatal(err)
 	}

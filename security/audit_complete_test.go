@@ -153,7 +153,7 @@ func TestEveryUseCaseAuditsItsAuthorization(t *testing.T) {
 	}{{"without privileges", nobody, "access_denied"}, {"with all privileges", elastic, "access_granted"}} {
 		t.Run(c.name, func(t *testing.T) {
 			n := oneNode(t)
-			for _, o := range servicetest.Operations[Identity](t, n.Service, withoutIdentity) {
+			for _, o := range servicetest.Operations[Identity](t, withoutIdentity, n.services()...) {
 				if strings.HasPrefix(o.Name, "Authorize") { // it takes the action as an argument
 					continue
 				}

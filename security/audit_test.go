@@ -141,7 +141,7 @@ func TestWithoutAnAuditLogNoEventsAreCreated(t *testing.T) {
 	b := presented(n.create("token1"))
 	n.audit.auditor = nil
 	off := testing.AllocsPerRun(100, func() { _, _ = n.Authenticate(t.Context(), b, "") })
-	direct := testing.AllocsPerRun(100, func() { _, _ = n.authenticate(t.Context(), b) })
+	direct := testing.AllocsPerRun(100, func() { _, _ = n.Identify(t.Context(), b) })
 	if off != direct {
 		t.Errorf("%v allocations, %v without the audit log", off, direct)
 	}

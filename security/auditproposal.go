@@ -98,7 +98,7 @@ func (e *proposalEvent) record(a fsm.Applied, again bool, err error) {
 // AuditProposal records a change that another member is proposing to this node, the leader. The member's own log
 // names who requested the change; this line is evidence even if the member is compromised. Call end with the error
 // of the commit.
-func (s *Service) AuditProposal(ctx context.Context, entry []byte) (end func(error)) {
+func (s *Core) AuditProposal(ctx context.Context, entry []byte) (end func(error)) {
 	if !s.audit.wants(audit.SecurityConfigChange) {
 		return func(error) {}
 	}

@@ -357,7 +357,7 @@ func TestAChangedFileDecidesByItsNewHash(t *testing.T) {
 	changed := hashed(here.world, "the renewed secret")
 	here.write(fleet + "/here:" + changed.Text())
 	testkit.EventuallyWithin(t, 5*time.Second, "the changed file", func() bool {
-		h, _ := here.files.Current().Lookup(fleet, "here")
+		h, _ := here.tokenFile.Current().Lookup(fleet, "here")
 		return h.Text() == changed.Text()
 	})
 	here.expectAccepted(renewed)

@@ -3,6 +3,7 @@ package security
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 
 	"jeton/fsm"
@@ -16,14 +17,15 @@ import (
 	"jeton/security/trust"
 )
 
-// useCases calls every use case with arguments that each of them would refuse,
-// or could not carry out.
-var useCases = []struct {
+// useCase calls an operation with arguments that it would refuse, or could not carry out.
+type useCase struct {
 	name      string
 	action    string
 	grantedBy []string
 	call      func(context.Context, *Service, Identity) error
-}{
+}
+
+var useCases = []useCase{
 	{
 		"CreateServiceToken", "cluster:admin/xpack/security/service_account/token/create",
 		[]string{"manage_service_account", "manage_security", "all"},
@@ -72,26 +74,10 @@ var useCases = []struct {
 		},
 	},
 	{
-		"Configuration", "cluster:admin/xpack/security/service_account/get",
-		[]string{"manage_service_account", "read_security", "manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			_, err := s.Configuration(ctx, who, "")
-			return err
-		},
-	},
-	{
 		"ConfiguredSeq", "cluster:admin/xpack/security/service_account/get",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, _, err := s.ConfiguredSeq(ctx, who, "")
-			return err
-		},
-	},
-	{
-		"Configured", "cluster:admin/xpack/security/service_account/get",
-		[]string{"manage_service_account", "read_security", "manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			_, _, err := s.Configured(ctx, who, "")
 			return err
 		},
 	},
@@ -125,13 +111,6 @@ var useCases = []struct {
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, err := s.Delete(ctx, who, resource.Issuers, resource.Name{"_bad name"}, false)
 			return err
-		},
-	},
-	{
-		"Callers", resource.Services.Actions().Get,
-		[]string{"read_security", "manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			return second(s.Callers(ctx, who, "_bad name"))
 		},
 	},
 	{
@@ -245,33 +224,9 @@ var useCases = []struct {
 		},
 	},
 	{
-		"RotateServiceToken", "cluster:admin/xpack/security/service_account/token/rotate",
-		[]string{"manage_service_account", "manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			_, err := s.RotateServiceToken(ctx, who, "elastic", "", "_bad name", nil)
-			return err
-		},
-	},
-	{
-		"AllCredentials", "cluster:admin/xpack/security/service_account/credential/list",
-		[]string{"manage_service_account", "read_security", "manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			_, err := s.AllCredentials(ctx, who, -1)
-			return err
-		},
-	},
-	{
 		"ScanTokens", "cluster:admin/xpack/security/service_account/credential/list",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error { return second(s.ScanTokens(ctx, who)) },
-	},
-	{
-		"AllCredentialsSeq", "cluster:admin/xpack/security/service_account/credential/list",
-		[]string{"manage_service_account", "read_security", "manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			_, _, err := s.AllCredentialsSeq(ctx, who, -1)
-			return err
-		},
 	},
 	{
 		"ImportKeys", "cluster:admin/xpack/security/user_managed_service_account/token/import",
@@ -300,14 +255,6 @@ var useCases = []struct {
 		[]string{"read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			return second(s.CallSummaryOf(ctx, who, "shop/orders"))
-		},
-	},
-	{
-		"TokensCreatedBy", "cluster:admin/xpack/security/service_account/credential/list",
-		[]string{"manage_service_account", "read_security", "manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			_, err := s.TokensCreatedBy(ctx, who, "local:ann", 0)
-			return err
 		},
 	},
 	{
@@ -351,26 +298,10 @@ var useCases = []struct {
 		},
 	},
 	{
-		"PutIssuer", "cluster:admin/xpack/security/issuer/put",
-		[]string{"manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			_, _, err := s.PutIssuer(ctx, who, "", trust.Issuer{})
-			return err
-		},
-	},
-	{
 		"RefreshIssuer", "cluster:admin/xpack/security/issuer/put",
 		[]string{"manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			return s.RefreshIssuer(ctx, who, "")
-		},
-	},
-	{
-		"DeleteIssuer", "cluster:admin/xpack/security/issuer/delete",
-		[]string{"manage_security", "all"},
-		func(ctx context.Context, s *Service, who Identity) error {
-			_, err := s.DeleteIssuer(ctx, who, "", true)
-			return err
 		},
 	},
 	{
@@ -382,18 +313,18 @@ var useCases = []struct {
 		},
 	},
 	{
-		"PutTrust", "cluster:admin/xpack/security/user_managed_service_account/trust/put",
+		"Put, for a trust", "cluster:admin/xpack/security/user_managed_service_account/trust/put",
 		[]string{"manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
-			_, _, err := s.PutTrust(ctx, who, "elastic", "", "", trust.Trust{})
+			_, _, err := s.Put(ctx, who, resource.Trusts, resource.Name{"elastic", "", ""}, &trust.Trust{})
 			return err
 		},
 	},
 	{
-		"DeleteTrust", "cluster:admin/xpack/security/user_managed_service_account/trust/delete",
+		"Delete, for a trust", "cluster:admin/xpack/security/user_managed_service_account/trust/delete",
 		[]string{"manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
-			_, err := s.DeleteTrust(ctx, who, "elastic", "", "")
+			_, err := s.Delete(ctx, who, resource.Trusts, resource.Name{"elastic", "", ""}, false)
 			return err
 		},
 	},
@@ -535,7 +466,7 @@ var useCases = []struct {
 		"PutRoles", "cluster:admin/xpack/security/role/bulk_put",
 		[]string{"manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
-			_, err := s.PutRoles(ctx, who, make([]Role, maxBulk+1))
+			_, err := s.PutRoles(ctx, who, make([]Role, 1001))
 			return err
 		},
 	},
@@ -567,7 +498,7 @@ var useCases = []struct {
 		"DeleteRoles", "cluster:admin/xpack/security/role/bulk_delete",
 		[]string{"manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
-			_, err := s.DeleteRoles(ctx, who, make([]string, maxBulk+1))
+			_, err := s.DeleteRoles(ctx, who, make([]string, 1001))
 			return err
 		},
 	},
@@ -615,7 +546,7 @@ var useCases = []struct {
 		"DeletePrivileges", "cluster:admin/xpack/security/privilege/delete",
 		[]string{"manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
-			_, err := s.DeletePrivileges(ctx, who, "", make([]string, maxBulk+1))
+			_, err := s.DeletePrivileges(ctx, who, "", make([]string, 1001))
 			return err
 		},
 	},
@@ -707,7 +638,6 @@ func TestEveryCallerCanReadTheirOwnIdentity(t *testing.T) {
 // Methods that take no identity, with the reason why clients cannot misuse them.
 var withoutIdentity = map[string]string{
 	"IfAsNow":               "only adds a condition to a context",
-	"IfUnchanged":           "only adds a condition to a context",
 	"MaxTokenLifetime":      "is a limit that every refusal names",
 	"Permits":               "decides what to offer, and attempts nothing",
 	"Authenticate":          "creates the identity",
@@ -728,57 +658,28 @@ var withoutIdentity = map[string]string{
 	"OAuthIssuer":           "discovery publishes it",
 	"AuthenticateSession":   "creates the identity",
 	"AuthenticatePassword":  "creates the identity",
-	"ManyUses":              "says only when to call NoteUses",
 	"Throttle":              "only pauses, before anybody is authenticated",
 	"TeamOf":                "only chooses a request's place in a queue, which no client sees",
+	"KnowsGuard":            "a session's id is a secret, and the answer only skips the guard's authentication",
 	"TeamOfGuard":           "the same, before anybody is authenticated",
-	"Sheds":                 "two counts",
 	"Ready":                 "/readyz is open, and the answer is only yes or no",
-	"CatchUp":               "the program that runs the node",
-	"Lender":                "the program that runs the node",
-	"DisownGuards":          "the program that runs the node",
-	"Topics":                "other nodes ask, over mutual TLS",
-	"NoteUses":              "the node records the tokens that it has accepted",
-	"NoteCalls":             "the node records the calls that it has counted",
-	"GatherCalls":           "a node that stops makes the others do so",
-	"KeepKeys":              "the leader fetches the keys of issuers",
-	"KeepFleet":             "the program that runs the node",
-	"KeepOutages":           "the program that runs the node",
-	"StopOutages":           "the program that runs the node",
-	"Removing":              "package admin, once it has authorized the removal",
-	"LocalOutages":          "the node's metrics, which need their own privilege",
-	"LocalCalls":            "the node's metrics, which need their own privilege",
-	"LocalBudgets":          "the node's metrics, which need their own privilege",
-	"FetchedKeys":           "the node's metrics, which need their own privilege",
-	"Purge":                 "the leader drops expired records",
-	"AuditProposal":         "the node records what a member has proposed",
-	"ExpiredTokensInUse":    "the node's metrics, which need their own privilege",
 	"AuditMisconfigured":    "the node records a refused gateway",
-	"AuditWrongSecret":      "the node records a refused node",
-	"AuditWrongJoinToken":   "package admin records a refused node",
-	"AuditChange":           "a step of operations of package admin, which have authorized the caller",
-	"AsNode": "the program that runs the node",
-	"Fresh":                 "a step of such operations",
-	"Now":                   "a step of such operations",
-	"CheckTLS":              "a step of such operations",
-	"CheckLevel":            "a step of such operations",
-	"CreatorMayInvite":      "a step of admitting a node, whose credential is the join token",
 }
 
 // Operations for which every caller has the privilege, which no privilege grants, or which take what is required.
-var notInTable = []string{"Authorize", "AuthorizeChange", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "ReportProxy", "RotateServiceRoots", "RotateServiceRoot", "Addresses", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
+var notInTable = []string{"AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "ReportProxy", "RotateServiceRoots", "RotateServiceRoot", "Addresses", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
 
 // Nothing may be looked at before the identity.
 func TestNoUseCaseForgetsTheCheck(t *testing.T) {
 	n := oneNode(t)
-	operations := servicetest.Operations[Identity](t, n.Service, withoutIdentity)
+	operations := servicetest.Operations[Identity](t, withoutIdentity, n.services()...)
 	for _, o := range operations {
 		if err := o.Call(t.Context(), Identity{}); !isPermissionError(err) {
 			t.Errorf("%s does not refuse the zero identity: %v", o.Name, err)
 		}
-	}
-	if len(operations) != len(useCases)+len(notInTable) {
-		t.Errorf("%d use cases, %d of them in the table above", len(operations), len(useCases))
+		if !slices.Contains(notInTable, o.Name) && !slices.ContainsFunc(useCases, func(u useCase) bool { return u.name == o.Name }) {
+			t.Errorf("%s has no row in useCases", o.Name)
+		}
 	}
 	n.Log.ExpectTrips(0, 0)
 }
@@ -805,4 +706,9 @@ func TestAChangeThatWaitedForAHashNeedsAStillValidCredential(t *testing.T) {
 	if _, refused := errors.AsType[*PermissionError](<-put); !refused {
 		t.Error("the user was put")
 	}
+}
+
+// services returns all that handlers get.
+func (n *node) services() []any {
+	return []any{n.authService, n.tokensService, n.oauthServer, n.usersService, n.recordsService, n.trustsService, n.ssoService, n.protectService, n.auditSearch}
 }

@@ -64,7 +64,7 @@ func TestReadsCompileNoServiceThatTheyDoNotNeed(t *testing.T) {
 		"status":       func() error { return second(n.CallSummary(ctx, elastic)) },
 		"service list": func() error { return second(n.Records(ctx, bob, resource.Services, nil)) },
 	} {
-		clear(n.directory.policies.known)
+		clear(n.policies.known)
 		if cost := allocatedBy(func() { expectPermitted(t, read()) }); cost > int64(len(settings)) {
 			t.Errorf("%s allocates %d bytes beside 20 services of %d bytes", name, cost, len(settings))
 		}
@@ -88,10 +88,10 @@ func TestAnAccountsViewCompilesOnlyTheServicesThatNameIt(t *testing.T) {
 	} {
 		n.putService("shop/"+name, `{"allow": {"a": {`+rule+`}}}`)
 	}
-	clear(n.directory.policies.known)
+	clear(n.policies.known)
 	view, err := n.AccountCalls(t.Context(), elastic, "ads/api")
 	expectPermitted(t, err)
-	compiled, want := slices.Sorted(maps.Keys(n.directory.policies.known)), []string{"shop/yes-name", "shop/yes-odd-role", "shop/yes-pattern", "shop/yes-role"}
+	compiled, want := slices.Sorted(maps.Keys(n.policies.known)), []string{"shop/yes-name", "shop/yes-odd-role", "shop/yes-pattern", "shop/yes-role"}
 	if len(view.MayCall) != len(want) || !slices.Equal(compiled, want) {
 		t.Errorf("the account may call %v, and the node has compiled %v", view.MayCall, compiled)
 	}
@@ -153,10 +153,10 @@ func TestReplacedServicesLeaveNoCompiledRulesBehind(t *testing.T) {
 	for i := range 20 {
 		name := fmt.Sprint("shop/s", i)
 		n.storeService(name, longPaths("shop/web"))
-		n.directory.policies.named(n.State.Current(), name)
+		n.policies.named(n.State.Current(), name)
 		n.propose(&fsm.DeleteRecord{Kind: fsm.ServiceKind, Name: name})
 	}
-	if cached := len(n.directory.policies.known); cached > 1 {
+	if cached := len(n.policies.known); cached > 1 {
 		t.Errorf("%d policies are cached", cached)
 	}
 }

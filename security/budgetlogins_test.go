@@ -120,7 +120,7 @@ func TestTheLoginsOfADeletedAccountCountUntilTheyExpire(t *testing.T) {
 	expectPermitted(t, pay(0))
 
 	n.setBudget(1 << 20)
-	n.world.Later(n.oauth.settings.Timeout + time.Minute)
+	n.world.Later(n.tokenService.Timeout + time.Minute)
 	if logins := fill(t, pay); logins < 1000 {
 		t.Errorf("the expired tokens have left room for %d logins", logins)
 	}

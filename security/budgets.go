@@ -96,20 +96,34 @@ func (d *directory) warnAboutBudget(ctx context.Context, before, after *fsm.Stat
 }
 
 // Budgets says how much of their budgets the namespaces use in which the caller may see an account or a service.
-func (s *Service) Budgets(ctx context.Context, who Identity) (budget.Report, error) {
-	visible, err := s.authorizeList(ctx, who, account.ActionGetServiceAccounts)
+func (s *authService) Budgets(ctx context.Context, who Identity) (budget.Report, error) {
+	visible, err := s.core.authorizeList(ctx, who, account.ActionGetServiceAccounts)
 	if err != nil {
 		return budget.Report{}, err
 	}
-	state, err := s.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return budget.Report{}, err
 	}
-	return s.directory.budgets(state).Report(state, s.directory.lapsedTokens(state), visible.has), nil
+	return s.core.directory.budgets(state).Report(state, s.core.directory.lapsedTokens(state), visible.has), nil
 }
 
 // LocalBudgets reports all budgets by this node's state, which may be outdated. It is for the node's metrics.
-func (s *Service) LocalBudgets() budget.Report {
+func (s *Core) LocalBudgets() budget.Report {
 	state := s.state.Current()
 	return s.directory.budgets(state).Report(state, s.directory.lapsedTokens(state), visible{all: true}.has)
+}
+
+// budgetOf returns the name of the budget that an account or a service belongs to.
+func (s *Core) budgetOf(state *fsm.State, name string) string {
+	return s.directory.budgets(state).Of(name).Name
+}
+
+// TeamOf names those with whom a caller shares an overloaded node's time: the budget of a service account, or else
+// the user alone.
+func (s *authService) TeamOf(who Identity) string {
+	if !who.ServiceAccount {
+		return "user " + who.Username
+	}
+	return s.core.budgetOf(s.core.state.Current(), who.Username)
 }

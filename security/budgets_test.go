@@ -64,7 +64,7 @@ func TestAFullNamespaceRefusesOnlyItsTeamsAdditions(t *testing.T) {
 	expectPermitted(t, err)
 	for _, err := range []error{
 		n.putAs(ann, "shop/web"), n.putTrustAs(ann, "shop/api/second", wide), n.serviceAs(ann, "shop/cart", `{}`), importErr,
-		rehearsal.PutServiceAccount("shop/web", AccountSettings{}).Err,
+		n.rehearseAccount(rehearsal, "shop/web", AccountSettings{}).Err,
 	} {
 		testkit.WantError(t, err, "of its budget of 32kb, most of it for tokens")
 	}

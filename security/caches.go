@@ -32,8 +32,8 @@ const (
 // no names mean all). A realm caches which secrets were verified, and forgets them for
 // all users; this only makes the next verification slower. Roles and privileges are not
 // cached, so for them the request only lists the nodes.
-func (s *Service) ClearCache(ctx context.Context, who Identity, cache Cache, names []string) (ClearedCache, error) {
-	if err := s.Authorize(ctx, who, account.ActionClearCache); err != nil {
+func (s *authService) ClearCache(ctx context.Context, who Identity, cache Cache, names []string) (ClearedCache, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionClearCache); err != nil {
 		return ClearedCache{}, err
 	}
 	topic, body := TopicInfo, []byte(nil)
@@ -47,10 +47,10 @@ func (s *Service) ClearCache(ctx context.Context, who Identity, cache Cache, nam
 		}
 		topic, body = topicClearRealms, realms
 	}
-	return s.clearEverywhere(ctx, topic, body), nil
+	return s.core.clearEverywhere(ctx, topic, body), nil
 }
 
-func (s *Service) clearEverywhere(ctx context.Context, topic string, body []byte) ClearedCache {
+func (s *Core) clearEverywhere(ctx context.Context, topic string, body []byte) ClearedCache {
 	responses := ask[fanout.Raw](ctx, s.peers, topic, body)
 	cleared := ClearedCache{ClusterName: s.state.Current().ClusterName(), Names: map[string]string{}, Nodes: nodesHeader(responses)}
 	for _, r := range responses.Successful() {
@@ -60,7 +60,7 @@ func (s *Service) clearEverywhere(ctx context.Context, topic string, body []byte
 }
 
 // clearLocalRealms clears nothing if one of the realms does not exist.
-func (s *Service) clearLocalRealms(body []byte) error {
+func (s *Core) clearLocalRealms(body []byte) error {
 	var names []string
 	if err := json.Unmarshal(body, &names); err != nil {
 		return errors.New("malformed clear-realms request")
@@ -82,8 +82,8 @@ type clearCache struct {
 // ClearTokenCache makes every node forget which secrets it has verified for an account's
 // tokens; no names, "*" or "_all" mean all tokens. This only makes the next verification
 // slower.
-func (s *Service) ClearTokenCache(ctx context.Context, who Identity, namespace, service string, names []string) (ClearedCache, error) {
-	if _, err := s.authorizeAccounts(ctx, who, account.ActionClearCache, namespace+"/"+service); err != nil {
+func (s *authService) ClearTokenCache(ctx context.Context, who Identity, namespace, service string, names []string) (ClearedCache, error) {
+	if _, err := s.core.authorizeAccounts(ctx, who, account.ActionClearCache, namespace+"/"+service); err != nil {
 		return ClearedCache{}, err
 	}
 	if slices.Contains(names, "*") || slices.Contains(names, "_all") {
@@ -98,15 +98,15 @@ func (s *Service) ClearTokenCache(ctx context.Context, who Identity, namespace, 
 	if err != nil {
 		return ClearedCache{}, err
 	}
-	return s.clearEverywhere(ctx, topicClearCache, body), nil
+	return s.core.clearEverywhere(ctx, topicClearCache, body), nil
 }
 
-func (s *Service) clearLocalCache(body []byte) error {
+func (s *Core) clearLocalCache(body []byte) error {
 	var c clearCache
 	if err := json.Unmarshal(body, &c); err != nil {
 		return errors.New("malformed clear-cache request")
 	}
-	files := s.files.Current()
+	files := s.directory.files.Current()
 	if len(c.Names) == 0 {
 		c.Names = files.Names(c.Account)
 	}
@@ -120,6 +120,6 @@ func (s *Service) clearLocalCache(body []byte) error {
 
 // Sheds returns how many requests got ErrOverloaded because too many secrets waited to be
 // hashed: from the same source, or on the whole node.
-func (s *Service) Sheds() (source, node uint64) {
+func (s *Core) Sheds() (source, node uint64) {
 	return s.verifier.Sheds()
 }

@@ -80,7 +80,7 @@ func TestCallersComeFromAllNodesOrNameThoseThatAreMissing(t *testing.T) {
 	if partial.Complete || !slices.Equal(partial.MissingNodes, []string{elsewhere.Member.Name}) {
 		t.Errorf("%+v", partial.Coverage)
 	}
-	if warnings := here.rehearse(elastic).DeleteServiceAccount("apps/worker").Warnings; len(warnings) != 3 || !strings.Contains(warnings[1], elsewhere.Member.Name) {
+	if warnings := here.rehearseDeletion(here.rehearse(elastic), "apps/worker").Warnings; len(warnings) != 3 || !strings.Contains(warnings[1], elsewhere.Member.Name) {
 		t.Errorf("%q", warnings)
 	}
 	elsewhere.Dead = false
@@ -158,7 +158,7 @@ func TestAPlanSaysWhomItWouldCutOff(t *testing.T) {
 	}
 	n.world.Later(2 * time.Minute)
 	putWorker := func(enabled bool, roles ...string) []string {
-		return n.rehearse(elastic).PutServiceAccount("apps/worker", AccountSettings{Enabled: enabled, Roles: roles}).Warnings
+		return n.rehearseAccount(n.rehearse(elastic), "apps/worker", AccountSettings{Enabled: enabled, Roles: roles}).Warnings
 	}
 
 	expectLines(t, put(`{"allow": {"old": {"accounts": ["shop/web"]}}}`),
@@ -168,7 +168,7 @@ func TestAPlanSaysWhomItWouldCutOff(t *testing.T) {
 	expectLines(t, put(`{"mode": "observe"}`), "this service is only observed, so it is not protected: every request passes")
 
 	const lost = "apps/worker called shop/orders 2 minutes ago, 4,120 times this week, and would be refused"
-	expectLines(t, n.rehearse(elastic).DeleteServiceAccount("apps/worker").Warnings, lost,
+	expectLines(t, n.rehearseDeletion(n.rehearse(elastic), "apps/worker").Warnings, lost,
 		"the rules that admit this account stay, and a new account with the same name would inherit them (except those that require a role that it lacks): [readers] of shop/orders")
 	expectLines(t, putWorker(false, "reader"), lost)
 	expectLines(t, putWorker(true, "writer"), lost)

@@ -60,7 +60,7 @@ func noLongerValid(who Identity) error {
 // causeOf returns the cause of an *AuthenticationError or a *PermissionError.
 func causeOf(refusal error) cause {
 	if e, ok := errors.AsType[*PermissionError](refusal); ok {
-		return causeFor(cmp.Or(e.reason, reason.NoPrivilege), e.Caller)
+		return causeFor(cmp.Or(e.Code, reason.NoPrivilege), e.Caller)
 	}
 	e, ok := errors.AsType[*AuthenticationError](refusal)
 	if !ok {
@@ -81,7 +81,7 @@ var usualReasons = map[AuthenticationKind]string{
 }
 
 // withCause adds the cause to the refusal of what a caller has presented. It returns other errors unchanged.
-func (s *Service) withCause(p *presentation, err error) error {
+func (s *Core) withCause(p *presentation, err error) error {
 	refused, ok := errors.AsType[*AuthenticationError](err)
 	if !ok || refused.cause.reason != "" || refused.Kind == NotTried || p.text == "" {
 		return err
@@ -119,7 +119,7 @@ func mayHoldPassword(value string) bool {
 }
 
 // lookUpCause returns what the state knows about a refused value of that kind, which may be nothing.
-func (s *Service) lookUpCause(state *fsm.State, k *kind, v value) cause {
+func (s *Core) lookUpCause(state *fsm.State, k *kind, v value) cause {
 	switch {
 	case k.name == token.KindImported && s.requireTLS:
 		return cause{reason: reason.Misconfigured}
@@ -143,7 +143,7 @@ func (s *Service) lookUpCause(state *fsm.State, k *kind, v value) cause {
 
 // causeOfToken is zero unless the proof fits a secret of the token, which may be nil. It notes that an expired
 // token is still being sent.
-func (s *Service) causeOfToken(state *fsm.State, t *fsm.ServiceToken, proves proof) cause {
+func (s *Core) causeOfToken(state *fsm.State, t *fsm.ServiceToken, proves proof) cause {
 	isCurrent := t != nil && proves(t.Hash)
 	if !isCurrent && (t == nil || t.Previous == nil || !proves(t.Previous.Hash)) {
 		return cause{}
@@ -162,7 +162,7 @@ func (s *Service) causeOfToken(state *fsm.State, t *fsm.ServiceToken, proves pro
 	return c
 }
 
-func (s *Service) causeOfAccessToken(state *fsm.State, t *fsm.OAuthToken) cause {
+func (s *Core) causeOfAccessToken(state *fsm.State, t *fsm.OAuthToken) cause {
 	c := cause{reason: reason.Revoked, owner: t.Owner.Username, isAccount: t.Owner.Realm == realmServiceAccount.Name, service: t.Service}
 	p := parentOf(t.Owner)
 	_, refusal := p.owner(s.directory, state)
@@ -226,4 +226,10 @@ func keyedHash(state *fsm.State, purpose, text string) string {
 	mac := hmac.New(sha256.New, []byte(ca.Key))
 	_, _ = mac.Write([]byte(purpose + "\x00" + text)) // a hash never fails
 	return hex.EncodeToString(mac.Sum(nil))
+}
+
+// Because returns the error with the cause that the audit log and the service's owner see.
+func (e *AuthenticationError) Because(c cause) *AuthenticationError {
+	e.cause = c
+	return e
 }

@@ -1,7 +1,6 @@
 package security
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -12,17 +11,14 @@ import (
 	"jeton/fsm"
 	"jeton/internal/errcode"
 	"jeton/internal/resource"
-	"jeton/internal/rolemapping"
 	"jeton/internal/text/spelling"
 	"jeton/security/account"
-	"jeton/security/internal/reduction"
 	"jeton/security/internal/stored"
-	"jeton/security/service"
 )
 
 // Put creates or replaces a record. Once it returns, no node decides by the previous one. IfMatch
 // and IfAbsent make it conditional, and Rehearsal.Put is its dry run. Show the warnings to a person.
-func (s *Service) Put(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name, settings resource.Settings) (created bool, warnings []string, err error) {
+func (s *recordsService) Put(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name, settings resource.Settings) (created bool, warnings []string, err error) {
 	c := &change{s: s, target: live{s}, who: who, kind: kind, name: name, settings: settings}
 	if created, err = c.put(ctx); err != nil {
 		return false, nil, err
@@ -37,14 +33,14 @@ func (s *Service) Put(ctx context.Context, who Identity, kind *resource.Kind, na
 
 // PutBody is Put for the fields that a request has. An omitted field gets its default. The exception is enabled,
 // which keeps its value unless the request is conditional: such a request states the whole record.
-func (s *Service) PutBody(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name, given resource.Body) (created bool, warnings []string, err error) {
+func (s *recordsService) PutBody(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name, given resource.Body) (created bool, warnings []string, err error) {
 	_, hasEnabled := resource.Lookup(kind.Fields, "enabled")
 	keeps := hasEnabled && given["enabled"] == nil && conditionOf(ctx) == ""
 	for {
 		body, condition := maps.Clone(given), conditionOf(ctx)
 		if keeps { // if this node's state lags, the condition fails, and the state has caught up by the next attempt
 			condition = fsm.IfAbsent
-			if known, there := stored.Find(s.state.Current(), kind, name); there {
+			if known, there := stored.Find(s.core.state.Current(), kind, name); there {
 				body["enabled"], condition = resource.BodyOf(known.Settings)["enabled"], fsm.Condition(known.ETag)
 			}
 		}
@@ -60,7 +56,7 @@ func (s *Service) PutBody(ctx context.Context, who Identity, kind *resource.Kind
 
 // Delete removes a record. One that others depend on is removed only with force. IfMatch makes it
 // conditional, and Rehearsal.Delete is its dry run.
-func (s *Service) Delete(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name, force bool) (found bool, err error) {
+func (s *recordsService) Delete(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name, force bool) (found bool, err error) {
 	c := &change{s: s, target: live{s}, who: who, kind: kind, name: name, force: force}
 	return c.delete(ctx)
 }
@@ -68,7 +64,7 @@ func (s *Service) Delete(ctx context.Context, who Identity, kind *resource.Kind,
 // change is a put or a deletion of one record. A real change and its dry run are the same code with
 // different targets.
 type change struct {
-	s      *Service
+	s      *recordsService
 	target target
 	who    Identity
 	// perm is set once the change is authorized. It stays zero in a dry run.
@@ -95,26 +91,26 @@ type target interface {
 }
 
 // live is the cluster as a target.
-type live struct{ s *Service }
+type live struct{ s *recordsService }
 
 func (l live) authorize(ctx context.Context, c *change, wants claim) (Permission, error) {
-	perm, err := l.s.authorizeClaim(ctx, c.who, wants)
+	perm, err := l.s.core.authorizeClaim(ctx, c.who, wants)
 	if err == nil {
 		if err = wants.widening(c.who); err != nil {
-			l.s.audit.access(ctx, c.who, wants.action, err)
+			l.s.core.audit.access(ctx, c.who, wants.action, err)
 		}
 	}
 	return perm, err
 }
 
-func (l live) fresh(ctx context.Context) (*fsm.State, error) { return l.s.Fresh(ctx) }
+func (l live) fresh(ctx context.Context) (*fsm.State, error) { return l.s.core.Fresh(ctx) }
 
 func (live) propose(ctx context.Context, perm Permission, command fsm.Command) (fsm.Code, bool, error) {
 	return perm.Propose(ctx, command)
 }
 
-// claim returns the claim to take an action on the record.
-func (c *change) claim(action string) claim {
+// claimFor returns the claim to take an action on the record.
+func (c *change) claimFor(action string) claim {
 	if !c.kind.Owned() {
 		return claim{action: action}
 	}
@@ -125,9 +121,9 @@ func (c *change) claim(action string) claim {
 // for administrators must stay. Such a change is conditional, because it could otherwise give back
 // what a concurrent change has taken away.
 func (c *change) put(ctx context.Context) (created bool, err error) {
-	store, wants := storeOf(c.kind), c.claim(c.kind.Actions().Put)
+	store, wants := storeOf(c.kind), c.claimFor(c.kind.Actions().Put)
 	wants.roles = store.roles(c.settings)
-	if c.who.May(wants.action) && c.who.limit == nil || !c.kind.Owned() {
+	if c.who.May(wants.action) && c.who.RoleLimit() == nil || !c.kind.Owned() {
 		return c.make(ctx, wants, store.put) // the record makes no difference for this caller
 	}
 	// An outsider must learn nothing about the record. But the caller may have become a delegate since
@@ -137,7 +133,7 @@ func (c *change) put(ctx context.Context) (created bool, err error) {
 			return false, err
 		}
 	}
-	done, err := c.s.proposer.space.takeTurn(ctx, wants.accounts[0], c.settings)
+	done, err := c.s.core.TakeTurn(ctx, wants.accounts[0], c.settings)
 	if err != nil {
 		return false, err
 	}
@@ -149,7 +145,7 @@ func (c *change) put(ctx context.Context) (created bool, err error) {
 		}
 		known, there := stored.Find(state, c.kind, c.name)
 		judged, asSeen := wants, cmp.Or(fsm.Condition(known.ETag), fsm.IfAbsent)
-		if there && c.reduces(known.Settings) {
+		if there && reduces(c.kind, c.settings, known.Settings) {
 			judged = wants.reduced()
 		} else if !c.kind.HasAdminOnly() {
 			return c.make(ctx, wants, store.put)
@@ -164,20 +160,8 @@ func (c *change) put(ctx context.Context) (created bool, err error) {
 	}
 }
 
-// reduces reports whether the change is a reduction of the previous settings. A store judges only
-// the fields that it knows, so the others must stay as they are.
-func (c *change) reduces(previous resource.Settings) bool {
-	switch settings := c.settings.(type) { // their store knows no field
-	case *service.Service:
-		return reduction.NarrowsService(*previous.(*service.Service), *settings)
-	case *rolemapping.Mapping:
-		return reduction.NarrowsMapping(previous.(*rolemapping.Mapping), settings)
-	}
-	return storeOf(c.kind).reduces(c.settings, previous) && bytes.Equal(stored.Added(c.kind, c.settings).JSON, stored.Added(c.kind, previous).JSON)
-}
-
 func (c *change) delete(ctx context.Context) (found bool, err error) {
-	return c.make(ctx, c.claim(c.kind.Actions().Delete), storeOf(c.kind).delete)
+	return c.make(ctx, c.claimFor(c.kind.Actions().Delete), storeOf(c.kind).delete)
 }
 
 // make authorizes the change, and then prepares and proposes its command. It reports whether the
@@ -188,7 +172,7 @@ func (c *change) make(ctx context.Context, wants claim, prepare func(context.Con
 		return false, err
 	}
 	store := storeOf(c.kind)
-	if err := c.s.CheckTLS(store.feature(c)); err != nil {
+	if err := c.s.core.CheckTLS(store.feature(c)); err != nil {
 		return false, err
 	}
 	c.perm, c.reduction = perm, wants.reduces

@@ -4,15 +4,42 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"jeton/fsm"
+	"jeton/internal/budget"
 	"jeton/internal/resource"
 	"jeton/security/account"
-	"jeton/security/service"
 )
 
 // An access token that is confined to a service passes only that service's rules, so the service cannot
 // use it anywhere else.
+
+// Services is all that the token service knows about the services that Jeton protects. Package protect implements it.
+type Services interface {
+	// URL returns the url of a service, which may be empty, and whether the service exists.
+	URL(state *fsm.State, name string) (url string, exists bool)
+	// Destination says how to reach the service to which the owner's token is confined. It is zero unless that
+	// service admits the owner.
+	Destination(ctx context.Context, owner Identity) (Destination, error)
+	// OutageTime returns for how long that service keeps admitting the owner's token in an outage, or 0.
+	OutageTime(state *fsm.State, owner Identity) time.Duration
+}
+
+// Destination is how a caller reaches a service.
+type Destination struct {
+	URL, TokenHeader string
+	Root             string // the PEM certificate that verifies the service's guards, if the service has automatic TLS
+}
+
+// noServices is Services for a store that protects nothing.
+type noServices struct{}
+
+func (noServices) URL(*fsm.State, string) (string, bool) { return "", false }
+func (noServices) Destination(context.Context, Identity) (Destination, error) {
+	return Destination{}, nil
+}
+func (noServices) OutageTime(*fsm.State, Identity) time.Duration { return 0 }
 
 // checkServiceName does not say whether the service exists: the caller may not be allowed to know.
 func checkServiceName(name string) error {
@@ -22,35 +49,21 @@ func checkServiceName(name string) error {
 	return nil
 }
 
-// limitedBy returns the caller as bound and as confined as an access token's record.
-func (id Identity) limitedBy(t *fsm.OAuthToken) Identity {
-	id.Audiences, id.Service = t.Audiences, t.Service
-	if len(id.Audiences) > 0 && id.Audiences[0] == "" { // earlier releases store this marker before a service's url
-		id.Audiences = id.Audiences[1:]
-	}
-	return id
-}
-
-// validAt reports whether the caller's token is neither confined nor bound to a different service.
-func (id Identity) validAt(p *policy) bool {
-	return (id.Service == "" || id.Service == p.record.Name) && (len(id.Audiences) == 0 || resource.HasAudience(id.Audiences, p.URL))
-}
-
 // mayIntrospect hides a confined token from all but its service and administrators. Any other resource
 // server might accept it without reading its limit.
-func (id Identity) mayIntrospect(owner Identity) bool {
+func mayIntrospect(id, owner Identity) bool {
 	return owner.Service == "" || id.ServiceAccount && id.Username == owner.Service || id.May(account.ActionPutServiceAccount)
 }
 
 // isForOtherServices reports whether the caller is a service, and the owner's token is bound only to the urls of
 // other services. The caller might accept that token without reading aud.
-func (d *directory) isForOtherServices(state *fsm.State, who, owner Identity) bool {
+func (o *oauthServer) isForOtherServices(state *fsm.State, who, owner Identity) bool {
 	if len(owner.Audiences) == 0 || !who.ServiceAccount {
 		return false
 	}
 	// The comparison with the caller's own url spares most requests the search among all services.
-	p := d.policies.named(state, who.Username)
-	return p != nil && !resource.HasAudience(owner.Audiences, p.URL) && !slices.ContainsFunc(owner.Audiences, func(audience string) bool {
+	url, isService := o.services.URL(state, who.Username)
+	return isService && !resource.HasAudience(owner.Audiences, url) && !slices.ContainsFunc(owner.Audiences, func(audience string) bool {
 		_, isURL := state.RecordWith(resource.Services.Name, resource.NormalAudience(audience))
 		return !isURL
 	})
@@ -59,27 +72,30 @@ func (d *directory) isForOtherServices(state *fsm.State, who, owner Identity) bo
 // withDestination adds how to reach the service to which a token is confined, if the service admits the token's owner.
 // A caller must never get the url without the root that goes with it, or it would trust its usual CAs.
 func (o *oauthServer) withDestination(ctx context.Context, t IssuedToken, owner Identity) (IssuedToken, error) {
-	state := o.state.Current()
-	p := o.directory.admitting(state, owner)
-	if p == nil {
-		return t, nil
+	to, err := o.services.Destination(ctx, owner)
+	if err != nil {
+		return IssuedToken{}, err
 	}
-	if p.TLS == service.AutoTLS {
-		ca, err := o.proposer.serviceCA(ctx, state, p)
-		if err != nil {
-			return IssuedToken{}, err
-		}
-		t.ServiceRoot = ca.Root()
-	}
-	t.ServiceURL, t.TokenHeader = p.URL, p.TokenHeader
+	t.ServiceURL, t.TokenHeader, t.ServiceRoot = to.URL, to.TokenHeader, to.Root
 	return t, nil
 }
 
-// admitting returns the service to which a token is confined, or nil unless that admits its owner.
-func (d *directory) admitting(state *fsm.State, owner Identity) *policy {
-	p := d.policies.named(state, owner.Service)
-	if !p.mayAdmit(owner, d.now()) {
-		return nil
+// outlasting returns how long an access token must live so that its client outlasts an outage of the service to
+// which it is confined, or 0. The client renews it at half of that time, so the last token that a guard has
+// admitted stays valid for the outage time after its last use. kept is the result of ownerOf.
+func (o *oauthServer) outlasting(owner Identity, kept fsm.Owner, r AccessRequest) time.Duration {
+	if !r.Outlast {
+		return 0
 	}
-	return p
+	state := o.core.state.Current()
+	outage := o.services.OutageTime(state, owner)
+	switch {
+	case outage == 0:
+		return 0
+	case state.ValidAccessTokens(kept, o.core.Now().UnixMilli()) >= maxTokensOfSecret/2,
+		!o.hasFewerTokens(state, kept, o.limit()/2),
+		!o.core.directory.budgets(state).HasSpareLogins(state, kept.Username, func() budget.Lapsed { return o.core.directory.lapsedTokens(state) }):
+		return 0 // a different team may choose the outage time, so it must not be able to fill a limit
+	}
+	return 2 * outage
 }

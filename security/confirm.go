@@ -25,8 +25,8 @@ type Revocations struct {
 
 // ConfirmRevocations acknowledges earlier revocations again, for a command that has found nothing left to revoke.
 // Once it returns, they hold everywhere except where the request's Report says. It changes no record.
-func (s *Service) ConfirmRevocations(ctx context.Context, who Identity, r Revocations) error {
-	perm, err := s.authorizeClaim(ctx, who, claim{action: account.ActionGetServiceAccounts})
+func (s *authService) ConfirmRevocations(ctx context.Context, who Identity, r Revocations) error {
+	perm, err := s.core.authorizeClaim(ctx, who, claim{action: account.ActionGetServiceAccounts})
 	if err != nil {
 		return err
 	}
@@ -58,11 +58,17 @@ func (p *proposer) confirm(ctx context.Context, perm Permission, r Revocations) 
 	if confirmation.Members > 0 {
 		reportOf(ctx).confirmed(confirmation)
 	}
-	var what revoked
-	if !r.All {
-		what = revoked{r.Accounts, r.Services, len(r.Accounts)+len(r.Services) == 0}
+	return p.warnAbout(ctx, perm, Revocation{Scope: r, Index: index, Confirmation: confirmation})
+}
+
+// warnAboutUnknown implements Permission.ConfirmUnknown.
+func (p *proposer) warnAboutUnknown(ctx context.Context, perm Permission) error {
+	index := p.state.Current().LastRevocation()
+	confirmation, err := p.barrier(ctx, index)
+	if err != nil {
+		return err
 	}
-	return p.warnAbout(ctx, perm, what, index, confirmation)
+	return p.warnAbout(ctx, perm, Revocation{Scope: Revocations{All: true}, Index: index, Confirmation: confirmation})
 }
 
 // barrier waits until no lease covers a state without the last revocation, which may have timed out, or may still

@@ -46,24 +46,24 @@ func (c *accessTokenCredential) identify(d *directory, state *fsm.State) (Identi
 }
 
 // byAccessToken returns the identity for an access token that accepts returns true for.
-func (o *oauthServer) byAccessToken(ctx context.Context, v value, accepts func(*fsm.OAuthToken) bool) (Identity, error) {
+func (s *Core) byAccessToken(ctx context.Context, v value, accepts func(*fsm.OAuthToken) bool) (Identity, error) {
 	if v.oauth.Kind != token.AccessToken {
 		return Identity{}, &AuthenticationError{Kind: BadBearer}
 	}
 	c := &accessTokenCredential{OAuth: v.oauth, secret: token.SecretFrom(v.text.Reveal()), accepts: accepts}
-	who, err := o.authenticator.accept(ctx, c)
-	if errors.Is(err, errExpired) && o.expiredInOutage(ctx, c.ID) {
+	who, err := s.authenticator.accept(ctx, c)
+	if errors.Is(err, errExpired) && s.expiredInOutage(ctx, c.ID) {
 		c.extended = true
-		who, err = o.authenticator.accept(ctx, c)
+		who, err = s.authenticator.accept(ctx, c)
 	}
 	if who.callsAsPerson() && replica.HasOutage(ctx) { // no outage time admits a person, or extends their token
 		c.extended = false
-		who, err = o.authenticator.accept(replica.WithoutOutage(ctx), c)
+		who, err = s.authenticator.accept(replica.WithoutOutage(ctx), c)
 	}
 	switch {
 	case !errors.Is(err, errInvalid):
 		return who, explained(err)
-	case o.now().Before(c.Made.Add(o.settings.Timeout)):
+	case s.now().Before(c.Made.Add(s.tokenService.Timeout)):
 		return Identity{}, &AuthenticationError{Kind: BadBearer}
 	}
 	// An unknown token that is older than the lifetime of a token has been purged.
@@ -72,9 +72,9 @@ func (o *oauthServer) byAccessToken(ctx context.Context, v value, accepts func(*
 
 // expiredInOutage reports whether an access token was valid when the outage of the request's service began.
 // It then stays valid there, because nobody can get a new one.
-func (o *oauthServer) expiredInOutage(ctx context.Context, id string) bool {
-	record, exists := o.state.Current().OAuthToken(id)
-	return exists && record.AccessInvalidatedBy == "" && o.replica.OutageBeganBefore(ctx, o.now().Sub(time.UnixMilli(record.Expires)))
+func (s *Core) expiredInOutage(ctx context.Context, id string) bool {
+	record, exists := s.state.Current().OAuthToken(id)
+	return exists && record.AccessInvalidatedBy == "" && s.replica.OutageBeganBefore(ctx, s.now().Sub(time.UnixMilli(record.Expires)))
 }
 
 // explained turns a refusal into the error for a caller who has shown that it holds the
@@ -96,4 +96,33 @@ func explained(err error) error {
 // sameHash compares in constant time. An empty stored hash matches no secret.
 func sameHash(stored fsm.Sensitive, secret token.Secret) bool {
 	return token.VerifyOAuth(stored.Reveal(), secret)
+}
+
+// realmConsole is the realm of a session's Client.
+const realmConsole = "_console"
+
+func isSession(t *fsm.OAuthToken) bool { return t.Client.Realm == realmConsole }
+
+func isNoSession(t *fsm.OAuthToken) bool { return !isSession(t) }
+
+// The realms of the Client of a login, and of a code that can be redeemed for one.
+const (
+	realmLogin     = "_login"
+	realmLoginCode = "_login_code"
+)
+
+func isLogin(t *fsm.OAuthToken) bool { return t.Client.Realm == realmLogin }
+
+// ByLoginCode returns the owner of a login code. bound is the code together with its PKCE challenge.
+func (d *directory) ByLoginCode(state *fsm.State, code token.OAuth, bound token.Secret) (Identity, error) {
+	return d.identify(&accessTokenCredential{
+		OAuth: code, secret: bound, accepts: func(t *fsm.OAuthToken) bool { return t.Client.Realm == realmLoginCode },
+	}, state)
+}
+
+// AccessTokenIn returns the record of the access token in an Authorization header, even if the token is refused.
+func AccessTokenIn(state *fsm.State, authorization string) (*fsm.OAuthToken, bool) {
+	presented := inHeader(authorization, false)
+	t, ok := state.OAuthToken(presented.oauth.ID)
+	return t, ok && sameHash(t.Access, token.SecretFrom(presented.text.Reveal()))
 }

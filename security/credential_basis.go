@@ -101,3 +101,12 @@ func (b *basis) identify(d *directory, state *fsm.State) (Identity, error) {
 	}
 	return (&serviceTokenCredential{b.Account, b.Token, byDigest(b.Digest)}).identify(d, state)
 }
+
+// isOfPerson reports whether an open request is that of a person. The admission may be nil.
+func (a *admission) isOfPerson(state *fsm.State) bool {
+	if a == nil || a.Access == "" {
+		return false
+	}
+	t, exists := state.OAuthToken(a.Access)
+	return exists && t.Owner.Realm == realmPeople.Name
+}

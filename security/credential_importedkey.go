@@ -93,7 +93,7 @@ func (c *importedKeyCredential) proves(stored fsm.Sensitive) bool {
 
 // awaitImport brings the state up to date if the value could be an imported key. Its error says why
 // this node cannot decide.
-func (s *Service) awaitImport(ctx context.Context, v value) error {
+func (s *Core) awaitImport(ctx context.Context, v value) error {
 	key, ok := v.asKey(s.directory)
 	if !ok || s.requireTLS || s.directory.isOfIssuer(s.state.Current(), v.text) {
 		return nil
@@ -106,7 +106,7 @@ func (s *Service) awaitImport(ctx context.Context, v value) error {
 }
 
 // byImportedKey refuses a key without TLS, like any other service token.
-func (s *Service) byImportedKey(ctx context.Context, v value, _ jwtUse) (Identity, error) {
+func (s *Core) byImportedKey(ctx context.Context, v value, _ jwtUse) (Identity, error) {
 	if s.requireTLS {
 		return Identity{}, &AuthenticationError{Kind: BadBearer}
 	}
@@ -122,3 +122,6 @@ func (s *Service) byImportedKey(ctx context.Context, v value, _ jwtUse) (Identit
 	a.uses.NoteToken(who.serviceToken, *who.secret, a.now())
 	return who, nil
 }
+
+// ByKeySum is the proof of the imported key that has this digest.
+func ByKeySum(sum fsm.KeySum) proof { return (&importedKeyCredential{sum: sum}).proves }

@@ -78,7 +78,7 @@ func (c *jwtCredential) identify(d *directory, state *fsm.State) (Identity, erro
 }
 
 // byJWT returns the identity for a JWT.
-func (s *Service) byJWT(ctx context.Context, jwt string, use jwtUse) (Identity, error) {
+func (s *Core) byJWT(ctx context.Context, jwt string, use jwtUse) (Identity, error) {
 	if err := s.CheckTLS(featureAuthentication); err != nil {
 		return Identity{}, &AuthenticationError{Kind: NotTried, Cause: err}
 	}

@@ -46,3 +46,13 @@ func (c *personCredential) identify(d *directory, state *fsm.State) (Identity, e
 	}
 	return d.withRoles(state, who), nil
 }
+
+// BySignIn returns the person whom the provider has just authenticated with these claims. The state must have the
+// sign-in. Errors include errDisabled and errNoRole.
+func (d *directory) BySignIn(state *fsm.State, claims *person.Claims) (Identity, error) {
+	c := &personCredential{id: claims.ID(), signIn: signInOf(claims)}
+	if p, known := state.Person(c.id); known {
+		c.generation = p.Generation
+	}
+	return d.identify(c, state)
+}

@@ -102,3 +102,9 @@ func builtInAccount(principal string) *account.Account {
 func badServiceToken(b token.Bearer) error {
 	return &AuthenticationError{Kind: BadServiceToken, Principal: b.Account(), TokenName: b.Name}
 }
+
+// AcceptsToken reports whether a state accepts the secret of a token's record. It does not count as a use.
+func (d *directory) AcceptsToken(state *fsm.State, record *fsm.ServiceToken, proves proof) bool {
+	_, refusal := d.byTokenRecord(state, record, proves)
+	return refusal == nil
+}

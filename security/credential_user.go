@@ -93,3 +93,8 @@ func (a *authenticator) replicatedUser(ctx context.Context, name string, passwor
 	})
 	return who, err
 }
+
+// HashPassword hashes a user's new password. It waits in the same queue as that user's logins. Errors: ErrOverloaded.
+func (s *Core) HashPassword(ctx context.Context, name string, password token.Secret) (token.Hash, error) {
+	return s.verifier.Hash(ctx, userQueue(name), s.hashing, password)
+}

@@ -13,69 +13,80 @@ import (
 	"jeton/security/service"
 )
 
-// verdictOn returns the verdict on a change that has just been rehearsed. It names the callers that have
-// lost access since the state before it.
-func (r *Rehearsal) verdictOn(ctx context.Context, c *change, before *fsm.State) Verdict {
-	impact, err := r.impactOf(ctx, c, before)
-	if err != nil {
-		return Verdict{Err: err}
-	}
-	if c.kind == resource.Accounts && c.settings == nil {
-		r.addRemainingRules(&impact, c.name.String())
-	}
-	return Verdict{
-		Denied: r.denied, Completed: c.completed,
-		Warnings: append(c.warnings, impact.Warnings...), Losses: impact.Losses, CutsOffRecentCaller: impact.Recent,
-	}
+// cutOffs implements CutOffs.
+type cutOffs struct {
+	s        *protectService
+	who      Identity
+	actual   *fsm.State // without the rehearsed changes
+	searched calls.Searched
+	calls    calls.Report            // for the change in progress
+	gathered map[string]calls.Report // by their scopes; see gatherCalls
+	examined map[resource.Ref]bool   // records whose callers a change has been compared with
 }
 
-func (r *Rehearsal) impactOf(ctx context.Context, c *change, before *fsm.State) (calls.Impact, error) {
-	name := c.name.String()
+// BeginDryRun implements Callers.
+func (s *protectLocal) BeginDryRun(who Identity, actual *fsm.State) CutOffs {
+	return &cutOffs{s: s.protectService, who: who, actual: actual, searched: calls.Searched{}, gathered: map[string]calls.Report{}, examined: map[resource.Ref]bool{}}
+}
+
+// Of implements CutOffs.
+func (r *cutOffs) Of(ctx context.Context, c Rehearsed) (Impact, error) {
+	impact, err := r.impactOf(ctx, c)
+	if err == nil && c.Kind == resource.Accounts && c.Deleted {
+		r.addRemainingRules(&impact, c.After, c.Name)
+	}
+	return Impact(impact), err
+}
+
+func (r *cutOffs) impactOf(ctx context.Context, c Rehearsed) (calls.Impact, error) {
+	name, before, after := c.Name, c.Before, c.After
 	// A service can have tens of thousands of callers, so a request must not have them read again for each of its changes.
-	ref := resource.Ref{Kind: c.kind, Name: name}
+	ref := resource.Ref{Kind: c.Kind, Name: name}
 	if r.examined[ref] {
 		return calls.Impact{Warnings: []string{"an earlier change in this plan concerns the same record, so its callers were not examined again"}}, nil
 	}
-	r.examined[ref] = c.kind == resource.Services
-	switch c.kind {
+	r.examined[ref] = c.Kind == resource.Services
+	switch c.Kind {
 	case resource.Services:
 		if err := r.gatherCalls(ctx, name); err != nil {
 			return calls.Impact{}, err
 		}
-		accounts := func(principal string) calls.Account { return r.accountIn(r.state, principal) }
-		was, is := r.s.policiesIn(before)(name), r.s.policiesIn(r.state)(name)
+		accounts := func(principal string) calls.Account { return r.accountIn(after, principal) }
+		was, is := r.s.policiesIn(before)(name), r.s.policiesIn(after)(name)
+		var headers []string
 		if losesOldKeys(was, is) {
-			c.warnings = append(c.warnings, "the gateway will remove "+credentialHeaders(is)+"; if the service checks its callers' keys itself, it needs forward_keys (--forward-keys)")
+			headers = append(headers, "the gateway will remove "+credentialHeaders(is)+"; if the service checks its callers' keys itself, it needs forward_keys (--forward-keys)")
 		}
-		c.warnings = append(c.warnings, tokenHeaderWarnings(was, is)...)
+		headers = append(headers, tokenHeaderWarnings(was, is)...)
 		impact := r.calls.ServiceChange(name, was, is, accounts)
+		impact.Warnings = append(headers, impact.Warnings...)
 		if was != nil && is != nil {
-			impact.Losses = append(impact.Losses, servicelint.UnverifiedHosts(was.Service, is.Service)...) // c.warnings has them already
+			impact.Losses = append(impact.Losses, servicelint.UnverifiedHosts(was.Service, is.Service)...) // the verdict has them already
 		}
 		return impact, nil
 	case resource.Accounts:
-		was, is := r.accountIn(before, name), r.accountIn(r.state, name)
-		if was.Gone || !is.Gone && reduction.Within(was.Roles, is.Roles) || !r.state.HasRecords(fsm.ServiceKind) {
+		was, is := r.accountIn(before, name), r.accountIn(after, name)
+		if was.Gone || !is.Gone && reduction.Within(was.Roles, is.Roles) || !after.HasRecords(fsm.ServiceKind) {
 			return calls.Impact{}, nil
 		}
 		if err := r.gatherCalls(ctx, name); err != nil {
 			return calls.Impact{}, err
 		}
-		return r.calls.AccountChange(was, is, r.s.policiesIn(r.state)), nil
+		return r.calls.AccountChange(was, is, r.s.policiesIn(after)), nil
 	}
 	return calls.Impact{}, nil
 }
 
 // addRemainingRules names the rules that admit a deleted account, or would if it were enabled. It reads the actual
 // account, because a plan can rehearse roles that the caller may not give, and must not reveal what those may call.
-func (r *Rehearsal) addRemainingRules(impact *calls.Impact, principal string) {
+func (r *cutOffs) addRemainingRules(impact *calls.Impact, after *fsm.State, principal string) {
 	a, exists := r.actual.ServiceAccount(principal)
 	if !exists || !r.who.MayOn(account.ActionGetServiceAccounts, principal) {
 		return
 	}
-	who := service.Caller{Account: principal, Roles: r.s.directory.withRoles(r.actual, Identity{Roles: a.Roles}).existingRoles()}
-	budgetOf := func(name string) string { return r.s.budgetOf(r.actual, name) }
-	calls.Report{State: r.state, Now: r.s.now()}.AddRemainingRules(impact, who, r.s.policiesIn(r.state), budgetOf, r.searched)
+	who := service.Caller{Account: principal, Roles: r.s.core.directory.withRoles(r.actual, Identity{Roles: a.Roles}).existingRoles()}
+	budgetOf := func(name string) string { return r.s.core.budgetOf(r.actual, name) }
+	calls.Report{State: after, Now: r.s.core.Now()}.AddRemainingRules(impact, who, r.s.policiesIn(after), budgetOf, r.searched)
 }
 
 // losesOldKeys reports whether a change stops keys from reaching a service. A new service that is observed
@@ -91,7 +102,7 @@ func losesOldKeys(was, is *service.Policy) bool {
 }
 
 // gatherCalls asks the nodes once for all changes of an administrator, and for a team once for each namespace.
-func (r *Rehearsal) gatherCalls(ctx context.Context, name string) (err error) {
+func (r *cutOffs) gatherCalls(ctx context.Context, name string) (err error) {
 	scope := ""
 	if !r.who.May(resource.Services.Actions().Get) {
 		scope = r.s.callScope(name)
@@ -106,13 +117,13 @@ func (r *Rehearsal) gatherCalls(ctx context.Context, name string) (err error) {
 }
 
 // accountIn includes roles that do not exist, because the same plan may create them.
-func (r *Rehearsal) accountIn(state *fsm.State, principal string) calls.Account {
+func (r *cutOffs) accountIn(state *fsm.State, principal string) calls.Account {
 	if person.IsPrincipal(principal) {
 		return calls.Account{Caller: service.Caller{Account: principal, Person: true}, Hidden: true}
 	}
 	if principal == "" || !r.who.MayOn(account.ActionGetServiceAccounts, principal) {
 		return calls.Account{Caller: service.Caller{Account: principal}, Hidden: true}
 	}
-	id, enabled := r.s.directory.serviceAccount(state, principal, builtInAccount(principal), TokenRef{})
+	id, enabled := r.s.core.directory.Account(state, principal)
 	return calls.Account{Caller: service.Caller{Account: principal, Roles: id.Roles}, Gone: !enabled}
 }

@@ -3,8 +3,6 @@ package security
 import (
 	"context"
 	"errors"
-	"iter"
-	"slices"
 	"strings"
 
 	"jeton/fsm"
@@ -14,13 +12,13 @@ import (
 
 // authorizeAccounts is AuthorizeChange for an action on these accounts, which a cluster privilege or
 // a delegation may permit.
-func (s *Service) authorizeAccounts(ctx context.Context, who Identity, action string, principals ...string) (Permission, error) {
+func (s *Core) authorizeAccounts(ctx context.Context, who Identity, action string, principals ...string) (Permission, error) {
 	return s.authorizeClaim(ctx, who, claim{action: action, accounts: principals})
 }
 
 // authorizeList is Authorize for an action that lists accounts or what they have. The result
 // must have only the accounts that are visible.
-func (s *Service) authorizeList(ctx context.Context, who Identity, action string) (visible, error) {
+func (s *Core) authorizeList(ctx context.Context, who Identity, action string) (visible, error) {
 	perm, err := s.authorizeClaim(ctx, who, claim{action: action})
 	return perm.visible, err
 }
@@ -84,7 +82,7 @@ func (c claim) widening(who Identity) error {
 }
 
 // authorizeClaim is AuthorizeChange for what a cluster privilege or a delegation may permit.
-func (s *Service) authorizeClaim(ctx context.Context, who Identity, c claim) (Permission, error) {
+func (s *Core) authorizeClaim(ctx context.Context, who Identity, c claim) (Permission, error) {
 	if who.May(c.action) {
 		return s.AuthorizeChange(ctx, who, c.action)
 	}
@@ -207,32 +205,4 @@ func visibleAccounts(state *fsm.State, v visible) (accounts []*fsm.ServiceAccoun
 		}
 	}
 	return accounts
-}
-
-// tokens yields the visible tokens of an account, or of all accounts if principal is "", in the order of
-// ACCOUNT/NAME. It does not read the tokens of other teams.
-func (v visible) tokens(state *fsm.State, principal string) iter.Seq[fsm.ServiceToken] {
-	var prefixes []string
-	switch {
-	case principal == "" && v.all:
-		return state.AllServiceTokens()
-	case principal == "":
-		for owner := range state.Owners(fsm.UsageOfTokens, "") {
-			if v.has(owner) {
-				prefixes = append(prefixes, owner+"/")
-			}
-		}
-		slices.Sort(prefixes)
-	case v.has(principal):
-		prefixes = []string{principal + "/"}
-	}
-	return func(yield func(fsm.ServiceToken) bool) {
-		for _, prefix := range prefixes {
-			for t := range state.ServiceTokens(strings.TrimSuffix(prefix, "/")) {
-				if !yield(t) {
-					return
-				}
-			}
-		}
-	}
 }

@@ -1,12 +1,14 @@
 package security
 
 import (
+	"context"
 	"encoding/json"
 	"sync/atomic"
 	"time"
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/filetokens"
 	"jeton/security/internal/jwtverify"
 	"jeton/security/internal/rolecache"
 	"jeton/security/internal/trustindex"
@@ -25,9 +27,7 @@ type directory struct {
 	roles     rolecache.Cache
 	issuers   jwtverify.IssuerIndex
 	trusts    *trustindex.Index
-	policies  policyCache
 	mappings  mappingCache
-	audiences atomic.Pointer[audienceIndex]
 
 	budgetCache atomic.Pointer[cachedBudgets]
 	lapsedCache cachedLapsed
@@ -143,4 +143,54 @@ func (d *directory) replicatedRole(state *fsm.State, name string) (*account.Desc
 		return d.roles.Descriptor(state, r)
 	}
 	return nil, false
+}
+
+// isUser reports whether the state or this node's file has a user of that name.
+func (d *directory) isUser(state *fsm.State, name string) bool {
+	_, inFile := d.fileUser(name)
+	_, replicated := state.User(name)
+	return inFile || replicated
+}
+
+// metadataOf returns the metadata of a reserved user.
+func metadataOf(u account.ReservedUser) json.RawMessage {
+	if u.Deprecated == "" {
+		return reservedMetadata
+	}
+	text, err := json.Marshal(map[string]any{"_deprecated": true, "_deprecated_reason": u.Deprecated, "_reserved": true})
+	if err != nil {
+		return reservedMetadata
+	}
+	return text
+}
+
+func realmType(name string) string {
+	for _, r := range []Realm{realmReserved, realmFile, realmNative, realmServiceAccount, realmPeople} {
+		if r.Name == name {
+			return r.Type
+		}
+	}
+	return ""
+}
+
+// FileTokens returns the names of an account's tokens in the node's own file.
+func (d *directory) FileTokens(ctx context.Context, principal string) []string {
+	return filetokens.Names(ctx, d.files, principal)
+}
+
+// FileUsers returns the users in the node's own files.
+func (d *directory) FileUsers() *userfile.Users { return d.fileUsers.Current() }
+
+// FileRoles returns the roles in the node's own file.
+func (d *directory) FileRoles() *rolefile.Roles { return d.fileRoles.Current() }
+
+// Descriptor returns a replicated role in its parsed form, or false if this release cannot read it.
+func (d *directory) Descriptor(state *fsm.State, r *fsm.Role) (*account.Descriptor, bool) {
+	return d.roles.Descriptor(state, r)
+}
+
+// Account returns a built-in or user-managed service account with all of its roles, or false if the account is
+// disabled or does not exist.
+func (d *directory) Account(state *fsm.State, principal string) (Identity, bool) {
+	return d.serviceAccount(state, principal, builtInAccount(principal), TokenRef{})
 }

@@ -36,7 +36,7 @@
 //     enrollment.go, tokenlist.go, tokensearch.go, tokenscan.go, oldvalues.go, expiredtokens.go, import.go.
 //   - OAuth tokens and the console's sessions: oauth.go, oauthstandard.go, oauthrefresh.go,
 //     oauthinvalidate.go, owners.go, session.go.
-//   - Tokens that are limited to some roles or services: narrow.go, audience.go, confined.go, outlast.go.
+//   - Tokens that are limited to some roles or services: narrow.go, audience.go, confined.go.
 //   - JWTs of workloads: jwtexchange.go, jwtexplain.go, issuers.go, issuerkeys.go, trusts.go.
 //   - People and single sign-on: signin.go, signin_refusal.go, login.go, people.go,
 //     people_earlier.go, personcalls.go, mappings.go, verdicts.go, doubts.go.
@@ -45,7 +45,7 @@
 // These protect services:
 //
 //   - Checks for gateways and services: services.go, policies.go, gateway.go, tokenheader.go,
-//     forwardkeys.go, serviceexplain.go.
+//     serviceexplain.go.
 //   - Who calls a service: callers.go, lasthour.go, refusalrates.go.
 //   - Guards, and the decisions that they cache: guards.go, guardfacts.go, guardexpired.go,
 //     guardaudit.go, guardticket.go, guardlist.go.
@@ -59,4 +59,29 @@
 //   - Recording uses and purging expired records: upkeep.go.
 //   - What a form may offer: forms.go.
 //   - What the first release stored: firstrelease.go.
+//   - The features and their interfaces: assembly.go,
+//     authenticate_foreign.go,
+//     byvalue_kinds.go,
+//     creators.go,
+//     credential_jwtexchange.go,
+//     destinations.go,
+//     identity_credential.go,
+//     oautherrors.go,
+//     oauthgrants.go,
+//     propose_batch.go,
+//     propose_level.go,
+//     protect.go,
+//     protection.go,
+//     purgejob.go,
+//     recordfields.go,
+//     reduces.go,
+//     rehearsal_cutoff.go,
+//     report.go,
+//     requirement.go,
+//     room_records.go,
+//     room_sso.go,
+//     room_tokens.go,
+//     room_trusts.go,
+//     room_users.go,
+//     scope.go.
 package security

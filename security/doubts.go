@@ -74,3 +74,45 @@ func (d *directory) lastProfile(state *fsm.State, p *fsm.Person, explain bool) p
 	}
 	return profileOf(p, d.mappings.of(state).judge(&p.Claims, p.Claims.Session()))
 }
+
+func profileOf(p *fsm.Person, v *verdict) person.Profile {
+	shown := person.Profile{
+		Username: p.Principal(), Name: p.Claims.Name, Issuer: p.Claims.Issuer, Subject: p.Claims.Subject, Groups: p.Claims.Groups,
+		Roles: []string{}, Mappings: map[string][]string{}, LastSignIn: p.LastSignIn, Enabled: !p.Disabled, Deleted: p.Deleted,
+		EarlierNames: earlierNames(p), NameUnverified: p.Claims.NameUnverified,
+	}
+	if p.Claims.GroupsKnown && shown.Groups == nil {
+		shown.Groups = []string{}
+	}
+	if !p.Deleted {
+		maps.Copy(shown.Mappings, v.mappings)
+		shown.Roles = append(shown.Roles, v.roles...)
+	}
+	return shown
+}
+
+func earlierNames(p *fsm.Person) (names []string) {
+	for _, name := range p.Names() {
+		if name != p.Claims.Name && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Profile describes a caller who is a person, as their session has them.
+func (id Identity) Profile() person.Profile {
+	_, personID, _ := person.Parse(id.Username)
+	p, _ := id.judgedIn.Person(personID)
+	return id.directory.sessionProfile(id.judgedIn, p, id.signIn)
+}
+
+// WhyUndecided returns the first reasons why mappings can neither admit nor exclude somebody with these claims. The
+// reasons do not name the mappings.
+func (d *directory) WhyUndecided(state *fsm.State, claims *person.Claims) (reasons []string) {
+	all := d.mappings.of(state).doubts(claims, claims.Session())
+	for _, doubt := range all[:min(len(all), maxDoubts)] {
+		reasons = append(reasons, doubt.why)
+	}
+	return reasons
+}

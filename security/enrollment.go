@@ -5,12 +5,10 @@ import (
 	"context"
 	"encoding/pem"
 	"fmt"
-	"strings"
 	"time"
 
 	"jeton/fsm"
 	"jeton/internal/reason"
-	"jeton/security/account"
 	"jeton/security/audit"
 	"jeton/security/token"
 )
@@ -43,7 +41,7 @@ func defaultEnrolledLifetime(state *fsm.State) time.Duration {
 }
 
 // enrolling returns the rotation with what its EnrollWithin implies.
-func (s *Service) enrolling(r Rotation, t *fsm.ServiceToken) (Rotation, error) {
+func (s *tokensService) enrolling(r Rotation, t *fsm.ServiceToken) (Rotation, error) {
 	switch {
 	case r.EnrollWithin == 0:
 		return r, nil
@@ -52,31 +50,31 @@ func (s *Service) enrolling(r Rotation, t *fsm.ServiceToken) (Rotation, error) {
 	case r.Renewable != nil && !*r.Renewable:
 		return r, invalid("an enrolled token is always renewable")
 	case t.Renewal == nil:
-		r.Expiration = cmp.Or(r.Expiration, defaultEnrolledLifetime(s.state.Current()))
+		r.Expiration = cmp.Or(r.Expiration, defaultEnrolledLifetime(s.core.state.Current()))
 	}
 	r.Renewable = new(true)
 	return r, nil
 }
 
 // newEnrollment returns a string for the token that b names, and its record. That is nil if within is 0.
-func (s *Service) newEnrollment(who Identity, b token.Bearer, within time.Duration) (token.Enrollment, *fsm.EnrollmentString) {
+func (s *tokensService) newEnrollment(who Identity, b token.Bearer, within time.Duration) (token.Enrollment, *fsm.EnrollmentString) {
 	if within == 0 {
 		return token.Enrollment{}, nil
 	}
 	b.Secret = token.NewSecret()
-	return token.Enrollment{Bearer: b}, &fsm.EnrollmentString{
-		Account: b.Account(), Name: b.Name, Hash: fsm.Sensitive(token.HashFast(b.Secret).Text()), Expires: s.now().Add(within).UnixMilli(),
-		Creator: who.Creator(), UserID: who.userID, RunBy: who.runner,
-	}
+	record := EnrollmentStringOf(who)
+	record.Account, record.Name = b.Account(), b.Name
+	record.Hash, record.Expires = fsm.Sensitive(token.HashFast(b.Secret).Text()), s.core.Now().Add(within).UnixMilli()
+	return token.Enrollment{Bearer: b}, &record
 }
 
 // withEnrollment returns the result of a creation or rotation with the string in place of the value. Call it after
 // the commit, so that the string has the next CA of a rotation that has not removed it.
-func (s *Service) withEnrollment(t CreatedToken, e token.Enrollment, record *fsm.EnrollmentString) CreatedToken {
+func (s *tokensService) withEnrollment(t CreatedToken, e token.Enrollment, record *fsm.EnrollmentString) CreatedToken {
 	if record == nil {
 		return t
 	}
-	state, scheme := s.state.Current(), "http://"
+	state, scheme := s.core.state.Current(), "http://"
 	if s.servesTLS {
 		scheme = "https://"
 		for block, rest := pem.Decode([]byte(state.TrustedCAs())); block != nil; block, rest = pem.Decode(rest) {
@@ -93,8 +91,8 @@ func (s *Service) withEnrollment(t CreatedToken, e token.Enrollment, record *fsm
 // Enroll gives the token of an enrollment string the secret that has this hash, and returns the status of that
 // value. Repeating it with the same hash is harmless. A different hash shows a second machine, which is refused and
 // reported. A refusal is a *GrantError.
-func (s *Service) Enroll(ctx context.Context, text token.Secret, hash string) (RenewalStatus, error) {
-	if err := s.CheckTLS(featureAuthentication); err != nil {
+func (s *tokensService) Enroll(ctx context.Context, text token.Secret, hash string) (RenewalStatus, error) {
+	if err := s.core.CheckTLS(featureAuthentication); err != nil {
 		return RenewalStatus{}, err
 	}
 	e, err := token.ParseEnrollment(text.Reveal())
@@ -106,7 +104,7 @@ func (s *Service) Enroll(ctx context.Context, text token.Secret, hash string) (R
 		return RenewalStatus{}, err
 	}
 	for { // until the state shows this enrollment, or what has come first
-		state, err := s.Fresh(ctx)
+		state, err := s.core.Fresh(ctx)
 		if err != nil {
 			return RenewalStatus{}, err
 		}
@@ -122,8 +120,8 @@ func (s *Service) Enroll(ctx context.Context, text token.Secret, hash string) (R
 		if why, advice := s.whyNotEnroll(state, t, issued); why != "" {
 			return RenewalStatus{}, s.refuseEnrollment(ctx, t, why, advice)
 		}
-		perm := s.authorizeOwn(ctx, enrollingAs(t), actionEnroll)
-		c := &fsm.EnrollServiceToken{Account: t.Account, Name: t.Name, With: issued.Hash, Hash: fsm.Sensitive(hash), Now: s.now().UnixMilli(), Address: addressOf(ctx)}
+		perm := s.core.authorizeOwn(ctx, enrollingAs(t), actionEnroll)
+		c := &fsm.EnrollServiceToken{Account: t.Account, Name: t.Name, With: issued.Hash, Hash: fsm.Sensitive(hash), Now: s.core.Now().UnixMilli(), Address: addressOf(ctx)}
 		if _, _, err := perm.Propose(ctx, c); err != nil {
 			return RenewalStatus{}, err
 		}
@@ -146,74 +144,42 @@ func enrollingAs(t *fsm.ServiceToken) Identity {
 }
 
 // whyNotEnroll returns a code of package reason and a message, or nothing if the string works.
-func (s *Service) whyNotEnroll(state *fsm.State, t *fsm.ServiceToken, issued *fsm.EnrollmentString) (why, advice string) {
+func (s *tokensService) whyNotEnroll(state *fsm.State, t *fsm.ServiceToken, issued *fsm.EnrollmentString) (why, advice string) {
 	again := "jeton token rotate " + t.Account + "/" + t.Name + " --enroll"
-	_, accountWorks := s.directory.serviceAccount(state, t.Account, builtInAccount(t.Account), TokenRef{})
+	_, accountWorks := s.core.directory.Account(state, t.Account)
 	switch enrolled := t.Enrollment(); {
 	case !enrolled.Awaited:
 		return reason.Revoked, fmt.Sprintf("a machine at %s has already enrolled with this string, at %s: give each machine its own token; "+
 			"if that machine is not yours, lock it out with `%s --grace 0`", enrolled.Address, utcTime(enrolled.At), again)
-	case issued.Expires <= s.now().UnixMilli():
+	case issued.Expires <= s.core.Now().UnixMilli():
 		return reason.Expired, "the enrollment string has expired: get a new one with `" + again + "`"
 	case !accountWorks:
 		return reason.AccountDisabled, "the account " + t.Account + " is disabled or no longer exists: try again once it is enabled"
-	case !s.directory.creatorMayEnroll(state, issued):
+	case !s.core.directory.creatorMayEnroll(state, issued):
 		return reason.Revoked, "the user who created the enrollment string has been disabled, or has lost the right to create it: get a new one with `" + again + "`"
 	}
 	return "", ""
 }
 
-// creatorMayEnroll reports whether the creator of a string could still create or rotate its token.
-func (d *directory) creatorMayEnroll(state *fsm.State, e *fsm.EnrollmentString) bool {
-	namespace, _, _ := strings.Cut(e.Account, "/")
-	return d.authorsMay(state, e.Creator, e.UserID, e.RunBy, func(who Identity) bool {
-		may := func(action string) bool {
-			return d.judge(state, who, claim{action: account.TokenAction(namespace, action), accounts: []string{e.Account}}) == nil
-		}
-		return may(account.ActionCreateServiceToken) || may(account.ActionRotateServiceToken)
-	})
-}
-
 // refuseEnrollment records a refusal. t is nil if the string is unknown. A second machine is reported only once, so
 // that one that keeps trying adds nothing to the log.
-func (s *Service) refuseEnrollment(ctx context.Context, t *fsm.ServiceToken, why, advice string) error {
+func (s *tokensService) refuseEnrollment(ctx context.Context, t *fsm.ServiceToken, why, advice string) error {
 	who := Identity{}
 	if t != nil {
 		who = enrollingAs(t)
 	}
-	s.audit.record(ctx, audit.AuthenticationFailed, who, func(e *audit.Event) {
+	s.core.audit.record(ctx, audit.AuthenticationFailed, who, func(e *audit.Event) {
 		e.Authentication.Type, e.Authentication.Failure = "TOKEN", advice
 		e.Realm, e.Action, e.Reason = realmEnrollment, actionEnroll, why
 	})
 	if t != nil && !t.Enrollment().Awaited && t.Renewal.SecondHolder.At == 0 {
-		perm := s.asHolder(Identity{}) // the string's secret is the authority for the report
-		report := fsm.SecondHolder{At: s.now().UnixMilli(), RenewedFrom: t.Enrollment().Address, RefusedFrom: addressOf(ctx)}
+		perm := s.core.asHolder(Identity{}) // the string's secret is the authority for the report
+		report := fsm.SecondHolder{At: s.core.Now().UnixMilli(), RenewedFrom: t.Enrollment().Address, RefusedFrom: addressOf(ctx)}
 		if _, _, err := perm.Propose(ctx, &fsm.ReportSecondHolder{Account: t.Account, Name: t.Name, Hash: t.Hash, Report: report}); err != nil {
 			return err
 		}
 	}
 	return &GrantError{invalidGrant, advice}
-}
-
-// findEnrollment finds a leaked string. Revoking one that can still be used deletes its token, as revoking the value would.
-func (s *Service) findEnrollment(state *fsm.State, e token.Enrollment) found {
-	t, issued := enrollmentOf(state, e)
-	if t == nil {
-		return found{}
-	}
-	why, advice := s.whyNotEnroll(state, t, issued)
-	f := found{ofAccount: true, Finding: token.Finding{
-		Found: true, Kind: token.KindEnrollment, Owner: t.Account, Name: t.Name, Expires: issued.Expires, Active: why == "",
-	}}
-	switch {
-	case !t.Enrollment().Awaited:
-		f.Advice = advice
-	case why == reason.Expired: // the token's previous secret may be in use
-		f.Advice = "the enrollment string has expired unused, so there is nothing to revoke"
-	default:
-		f.revoke = s.revoking(t.Account, &fsm.DeleteServiceToken{Account: t.Account, Name: t.Name, ID: t.ID})
-	}
-	return f
 }
 
 // TokenEnrollment is what listings show of a token that was created or last rotated for an enrollment.

@@ -8,7 +8,6 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/errcode"
 	"jeton/security/internal/slowhash"
 	"jeton/security/token"
 )
@@ -23,13 +22,6 @@ var (
 	ErrOverloaded = slowhash.ErrOverloaded
 	// ErrTooLarge: the change does not fit one entry of the log.
 	ErrTooLarge = errors.New("the change is larger than 1 MiB, the limit for one change; nothing was changed: split it into smaller requests")
-	// ErrTokensDisabled: the OAuth 2.0 token service is off on this node.
-	ErrTokensDisabled = errcode.TokensDisabled.Wrap(errors.New("security tokens are not enabled"))
-	// ErrServiceAccountGrant: a service account asked for an access token of its own.
-	ErrServiceAccountGrant = errors.New("OAuth2 token creation is not supported for service accounts")
-	// ErrNothingToInvalidate: invalidation of an unknown token, in a cluster that never
-	// had an OAuth token.
-	ErrNothingToInvalidate = errors.New("failed to invalidate token")
 	// ErrUpgradeFirst: not every member runs a release that supports the change; nothing
 	// happened. UpgradeError is such an error with the names of the members.
 	ErrUpgradeFirst = fsm.ErrAboveLevel
@@ -129,7 +121,8 @@ type PermissionError struct {
 	// Outside says why the caller's delegation does not cover the request; "" for any other refusal.
 	Outside string
 
-	reason string // from package reason; "" is reason.NoPrivilege
+	// Code is the reason for the audit log, from package reason; "" is reason.NoPrivilege.
+	Code string
 }
 
 func (e *PermissionError) Error() string {
@@ -146,15 +139,6 @@ func (e *ArgumentError) Error() string { return e.Reason }
 type ValidationError struct{ Reasons []string }
 
 func (e *ValidationError) Error() string { return strings.Join(e.Reasons, "; ") }
-
-// GrantError is a refused request to the token service, in the words of RFC 6749,
-// section 5.2.
-type GrantError struct {
-	Code        string // such as InvalidClient
-	Description string
-}
-
-func (e *GrantError) Error() string { return e.Code + ": " + e.Description }
 
 // TLSRequiredError refuses a feature because the node serves clients without TLS and not
 // only on loopback.
@@ -184,16 +168,28 @@ func (e *UnknownAccountError) Error() string {
 	return fmt.Sprintf("service account [%s] does not exist", e.Principal)
 }
 
-// TokenUnknownError is a service token that does not exist.
-type TokenUnknownError struct{ Principal, Name string }
+// NotFoundError is a record that does not exist.
+type NotFoundError struct{ Kind, Name string }
 
-func (e *TokenUnknownError) Error() string {
-	return fmt.Sprintf("service account token [%s/%s] does not exist", e.Principal, e.Name)
+func (e *NotFoundError) Error() string { return fmt.Sprintf("%s [%s] does not exist", e.Kind, e.Name) }
+
+// invalid returns a *ValidationError.
+func invalid(reasons ...string) error { return &ValidationError{reasons} }
+
+// NameInFileError refuses to create a token, user or role whose name is in the answering node's files.
+type NameInFileError struct{ Name, File, Node, Remedy string }
+
+func (e *NameInFileError) Error() string {
+	return fmt.Sprintf("[%s] is already in the file %s on %s, and nothing was changed: choose a different name, or first %s there", e.Name, e.File, e.Node, e.Remedy)
 }
 
-// TokenExistsError is a create of a token name that is taken.
-type TokenExistsError struct{ Principal, Name string }
-
-func (e *TokenExistsError) Error() string {
-	return fmt.Sprintf("service account token [%s/%s] already exists", e.Principal, e.Name)
+// checkPath refuses an empty namespace or service.
+func checkPath(namespace, service string) error {
+	switch {
+	case namespace == "":
+		return &EmptyPathError{"namespace"}
+	case service == "":
+		return &EmptyPathError{"service-name"}
+	}
+	return nil
 }

@@ -2,7 +2,6 @@ package security
 
 import (
 	"context"
-	"encoding/json"
 	"sync"
 	"time"
 
@@ -12,25 +11,13 @@ import (
 	"jeton/security/internal/lifetime"
 )
 
-const topicExpiredTokens = "expired_tokens"
-
-// ExpiredTokensInUse returns the expired tokens that callers still send to this node. It is for its metrics.
-func (s *Service) ExpiredTokensInUse() []fsm.TokenKey {
-	return s.expiredUses.List(s.state.Current(), s.now())
-}
-
-// listExpiredTokens answers topicExpiredTokens.
-func (s *Service) listExpiredTokens(context.Context, []byte) ([]byte, error) {
-	return json.Marshal(s.ExpiredTokensInUse())
-}
-
 // stillSent returns a test for the tokens that have expired in use, or that callers send to any node that answers.
 // It asks the nodes when it sees the first expired token.
-func (s *Service) stillSent(ctx context.Context, state *fsm.State, now time.Time) func(*fsm.ServiceToken) bool {
+func (s *tokensService) stillSent(ctx context.Context, state *fsm.State, now time.Time) func(*fsm.ServiceToken) bool {
 	gather := sync.OnceValue(func() map[fsm.TokenKey]bool {
 		sent := map[fsm.TokenKey]bool{}
 		// A list is read while its response is written, which may be after ctx has ended.
-		for _, r := range ask[[]fsm.TokenKey](context.WithoutCancel(ctx), s.peers, topicExpiredTokens, nil) {
+		for _, r := range ask[[]fsm.TokenKey](context.WithoutCancel(ctx), s.core.peers, topicExpiredTokens, nil) {
 			for _, key := range r.Value {
 				sent[key] = true
 			}

@@ -3,8 +3,8 @@ package security
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -17,23 +17,23 @@ import (
 // CompareFiles says where the nodes' own files differ, by a comparison that is at most maxAge old.
 // Unless principal is empty, it reports only that account's tokens. Entries are named only to a
 // caller who may list their kind. It needs no leader.
-func (s *Service) CompareFiles(ctx context.Context, who Identity, principal string, maxAge time.Duration) (filecompare.FileComparison, error) {
-	if err := s.Authorize(ctx, who, account.ActionNodesInfo); err != nil {
+func (s *authService) CompareFiles(ctx context.Context, who Identity, principal string, maxAge time.Duration) (filecompare.FileComparison, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionNodesInfo); err != nil {
 		return filecompare.FileComparison{}, err
 	}
-	result := s.fileComparer.Compare(ctx, maxAge, func(ctx context.Context, key []byte) fanout.Responses[filecompare.Digests] {
-		return ask[filecompare.Digests](ctx, s.peers, filecompare.Topic, key)
+	result := s.core.fileComparer.Compare(ctx, maxAge, func(ctx context.Context, key []byte) fanout.Responses[filecompare.Digests] {
+		return ask[filecompare.Digests](ctx, s.core.peers, filecompare.Topic, key)
 	})
 	maySee := map[string]bool{
-		filecompare.Tokens:    who.May(account.ActionGetServiceCredentials) && !s.requireTLS,
+		filecompare.Tokens:    who.May(account.ActionGetServiceCredentials) && !s.core.requireTLS,
 		filecompare.Users:     who.May(account.ActionGetUser),
 		filecompare.UserRoles: who.May(account.ActionGetUser),
 		filecompare.Roles:     who.May(account.ActionGetRole),
 	}
 	if principal != "" && !maySee[filecompare.Tokens] { // the counts would describe that account
-		err := s.Authorize(ctx, who, account.ActionGetServiceCredentials)
+		err := s.core.Authorize(ctx, who, account.ActionGetServiceCredentials)
 		if err == nil {
-			err = s.CheckTLS(featureCredentials)
+			err = s.core.CheckTLS(featureCredentials)
 		}
 		if err != nil {
 			return filecompare.FileComparison{}, err
@@ -42,7 +42,7 @@ func (s *Service) CompareFiles(ctx context.Context, who Identity, principal stri
 	}
 	report := result.Report(principal, func(file string) bool { return maySee[file] })
 	if maySee[filecompare.Tokens] {
-		state := s.state.Current() // a fresh state would need a leader
+		state := s.core.state.Current() // a fresh state would need a leader
 		for _, e := range result.Tokens() {
 			if _, replicated := state.ServiceToken(path.Dir(e.Name), path.Base(e.Name)); replicated {
 				report.SharedNames = append(report.SharedNames, e)
@@ -89,14 +89,18 @@ func (d *directory) fileDigests(_ context.Context, key []byte) ([]byte, error) {
 	return json.Marshal(digests)
 }
 
-// nodesWithOtherValue returns the nodes that have a file token of the finding's name, but refuse its value.
-func (s *Service) nodesWithOtherValue(ctx context.Context, f token.Finding) []string {
-	tokens, _ := s.gatherFileTokens(ctx, f.Owner)
-	i := slices.IndexFunc(tokens, func(t FileToken) bool { return t.Name == f.Name })
-	if i < 0 {
-		return nil
+// topicFileValue asks a node whether its file has the token with this value.
+const topicFileValue = "file_token_value"
+
+func (s *Core) hasFileValue(ctx context.Context, value []byte) ([]byte, error) {
+	b, _ := token.ParseBearer(string(value))
+	hash, ok := s.directory.fileToken(b.Account(), b.Name)
+	if !ok {
+		return json.Marshal(false)
 	}
-	return slices.DeleteFunc(tokens[i].Nodes, func(node string) bool {
-		return slices.Contains(f.Nodes, node) || slices.Contains(f.Unanswered, node)
-	})
+	err := s.authenticator.verify(ctx, b.QualifiedName(), hash, b.Secret)
+	if err != nil && !errors.Is(err, errInvalid) {
+		return nil, err
+	}
+	return json.Marshal(err == nil)
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
-	"strings"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
@@ -14,25 +13,7 @@ import (
 )
 
 // This file keeps working what the first release stored and later ones would not create:
-// accounts with longer names, and OAuth tokens that are not bound to a secret.
-
-// checkAccountName returns what is wrong with the name of a user-managed account. The first
-// release allowed 256 characters and a leading hyphen, so a name that is in use is always
-// valid: otherwise its tokens could not be revoked.
-func (s *Service) checkAccountName(namespace, service string) (faults []string) {
-	faults = account.CheckServiceName(namespace, service)
-	if faults == nil || strings.EqualFold(namespace, account.ReservedNamespace) || strings.Contains(service, "/") {
-		return faults
-	}
-	state, principal := s.state.Current(), namespace+"/"+service
-	if _, there := state.ServiceAccount(principal); there {
-		return nil
-	}
-	for range state.ServiceTokens(principal) { // left by a forced deletion
-		return nil
-	}
-	return faults
-}
+// OAuth tokens that are not bound to a secret.
 
 // unbound reports whether the first release recorded the owner. It did not record the
 // secret with which a token was created.

@@ -13,7 +13,7 @@ import (
 func (n *node) unboundToken(name string, realm Realm, details string) func() (Identity, error) {
 	pair := token.NewPair(n.now())
 	owner := fsm.Owner{Username: name, Realm: realm.Name, Details: []byte(details)}
-	n.propose(&fsm.CreateOAuthToken{Token: n.oauth.ledger.RecordOf(pair, owner, fsm.Client{Username: name, Realm: realm.Name}, n.oauth.settings.Timeout)})
+	n.propose(&fsm.CreateOAuthToken{Token: n.ledger.RecordOf(pair, owner, fsm.Client{Username: name, Realm: realm.Name}, n.tokenService.Timeout)})
 	return func() (Identity, error) { return n.AuthenticateSession(n.world.T.Context(), pair.Access) }
 }
 

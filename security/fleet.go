@@ -18,22 +18,22 @@ const topicFleet = "fleet"
 
 // KeepFleet keeps the markers of guarded services up to date until ctx ends. It is for the program that runs
 // the node.
-func (s *Service) KeepFleet(ctx context.Context, leads func() bool) { s.fleet.Run(ctx, leads) }
+func (s *protectLocal) KeepFleet(ctx context.Context, leads func() bool) { s.fleet.Run(ctx, leads) }
 
 // ListFleet returns the guards and proxies of the accounts that the caller may see.
-func (s *Service) ListFleet(ctx context.Context, who Identity) (jetonfleet.List, error) {
-	visible, err := s.authorizeList(ctx, who, resource.Services.Actions().Get)
+func (s *protectService) ListFleet(ctx context.Context, who Identity) (jetonfleet.List, error) {
+	visible, err := s.core.authorizeList(ctx, who, resource.Services.Actions().Get)
 	if err != nil {
 		return jetonfleet.List{}, err
 	}
 	return s.listFleet(ctx, visible).List, nil
 }
 
-func (s *Service) listFleet(ctx context.Context, visible visible) jetonfleet.Listing {
+func (s *protectService) listFleet(ctx context.Context, visible visible) jetonfleet.Listing {
 	scope := jetonfleet.Scope{Has: visible.has}
 	if !visible.all { // a team does not wait while the nodes list the processes of others
 		scope.Namespaces = []string{}
-		for _, a := range visibleAccounts(s.state.Current(), visible) {
+		for _, a := range visibleAccounts(s.core.state.Current(), visible) {
 			namespace, _, _ := strings.Cut(a.Name, "/")
 			scope.Namespaces = append(scope.Namespaces, namespace)
 		}
@@ -41,7 +41,7 @@ func (s *Service) listFleet(ctx context.Context, visible visible) jetonfleet.Lis
 		scope.Namespaces = slices.Compact(scope.Namespaces)
 	}
 	return s.fleet.List(ctx, scope, func(state *fsm.State, reachable bool) []outage.Exposure {
-		exposures, _ := s.proposer.exposures(ctx, state, state.LastRevocation(), reachable)
+		exposures, _ := s.exposures(ctx, state, state.LastRevocation(), reachable)
 		return exposures
 	})
 }
@@ -49,16 +49,16 @@ func (s *Service) listFleet(ctx context.Context, visible visible) jetonfleet.Lis
 // ForgetInstance declares a lost instance of the fleet dead, so that nothing warns about it any longer. That needs
 // the privilege to change its service, whose owner could also choose mode observe. A node or a cluster concerns
 // all services. Errors include *NotFoundError.
-func (s *Service) ForgetInstance(ctx context.Context, who Identity, id string) (jetonfleet.ForgetResult, error) {
+func (s *protectService) ForgetInstance(ctx context.Context, who Identity, id string) (jetonfleet.ForgetResult, error) {
 	put := resource.Services.Actions().Put
-	perm, err := s.authorizeAccounts(ctx, who, put)
+	perm, err := s.core.authorizeAccounts(ctx, who, put)
 	if err != nil {
 		return jetonfleet.ForgetResult{}, err
 	}
-	if _, err := s.Fresh(ctx); err != nil {
+	if _, err := s.core.Fresh(ctx); err != nil {
 		return jetonfleet.ForgetResult{}, err
 	}
-	listing, now := s.listFleet(ctx, perm.Visible()), s.now()
+	listing, now := s.listFleet(ctx, perm.Visible()), s.core.Now()
 	i, found := listing.Find(id)
 	if !found {
 		return jetonfleet.ForgetResult{}, &NotFoundError{"instance", id}
@@ -67,7 +67,7 @@ func (s *Service) ForgetInstance(ctx context.Context, who Identity, id string) (
 		return jetonfleet.ForgetResult{}, &jetonfleet.Refusal{Reason: why}
 	}
 	if !perm.Visible().all {
-		forService, err := s.authorizeAccounts(ctx, who, put, i.Account)
+		forService, err := s.core.authorizeAccounts(ctx, who, put, i.Account)
 		if err != nil {
 			return jetonfleet.ForgetResult{}, err
 		}
@@ -88,7 +88,7 @@ func (s *Service) ForgetInstance(ctx context.Context, who Identity, id string) (
 
 // ReportProxy records what a proxy of the account says about itself. Like a guard, it must present a credential of
 // the account that is not confined, because any service could report with the tokens that it receives.
-func (s *Service) ReportProxy(ctx context.Context, who Identity, name string, r jetonfleet.ProxyReport) error {
+func (s *protectService) ReportProxy(ctx context.Context, who Identity, name string, r jetonfleet.ProxyReport) error {
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
 		return err
 	}
@@ -105,9 +105,9 @@ func (s *Service) ReportProxy(ctx context.Context, who Identity, name string, r 
 }
 
 // askAboutFleet implements fleet.Config.Ask.
-func (s *Service) askAboutFleet(ctx context.Context, r jetonfleet.Request) (responses []jetonfleet.Response, missing []string) {
+func (s *protectService) askAboutFleet(ctx context.Context, r jetonfleet.Request) (responses []jetonfleet.Response, missing []string) {
 	body, _ := json.Marshal(r) // strings cannot fail
-	nodes := ask[jetonfleet.Response](ctx, s.peers, topicFleet, body)
+	nodes := ask[jetonfleet.Response](ctx, s.core.peers, topicFleet, body)
 	for _, node := range nodes.Successful() {
 		responses = append(responses, node.Value)
 	}
@@ -115,9 +115,9 @@ func (s *Service) askAboutFleet(ctx context.Context, r jetonfleet.Request) (resp
 }
 
 // serviceURLFor implements fleet.Config.ServiceURL. It reveals no more than a login of the account does.
-func (s *Service) serviceURLFor(state *fsm.State, service, principal string) string {
-	who, enabled := s.directory.serviceAccount(state, principal, builtInAccount(principal), TokenRef{})
-	if p := s.directory.policies.named(state, service); enabled && p.mayAdmit(who, s.now()) {
+func (s *protectService) serviceURLFor(state *fsm.State, service, principal string) string {
+	who, enabled := s.core.directory.Account(state, principal)
+	if p := s.policies.named(state, service); enabled && p.mayAdmit(who, s.core.Now()) {
 		return p.URL
 	}
 	return ""

@@ -3,6 +3,7 @@ package security
 import (
 	"context"
 	"errors"
+	"time"
 
 	"jeton/fsm"
 	"jeton/internal/freshness"
@@ -15,21 +16,21 @@ var errMiss = freshness.ErrMiss
 
 // Fresh returns an up-to-date state of this node: after a round with the leader it has
 // every change that any node had acknowledged before the call.
-func (s *Service) Fresh(ctx context.Context) (*fsm.State, error) { return s.replica.Fresh(ctx) }
+func (s *Core) Fresh(ctx context.Context) (*fsm.State, error) { return s.replica.Fresh(ctx) }
 
 // Ready returns nil if this node is a member, has caught up, and has completed a round
 // with the leader within the last second. A round for any request counts, so probes cause
 // at most one round per second, and do not wait while this node serves requests. It takes
 // no identity, because /readyz needs no credentials.
-func (s *Service) Ready(ctx context.Context) error {
-	if err := s.replica.Ready(ctx); err != nil {
+func (s *authService) Ready(ctx context.Context) error {
+	if err := s.core.replica.Ready(ctx); err != nil {
 		return err
 	}
-	return s.checkCreated()
+	return s.core.checkCreated()
 }
 
 // checkCreated fails between the first election of a new cluster and its first record, which has the password.
-func (s *Service) checkCreated() error {
+func (s *Core) checkCreated() error {
 	if s.state.Current().Cluster() == nil {
 		return &NotReadyError{Reason: "the cluster is being created; try again in a moment"}
 	}
@@ -37,7 +38,7 @@ func (s *Service) checkCreated() error {
 }
 
 // CatchUp is Ready with a new round, for the program that runs this node.
-func (s *Service) CatchUp(ctx context.Context) error {
+func (s *Core) CatchUp(ctx context.Context) error {
 	if _, err := s.replica.CatchUp(ctx); err != nil {
 		return err
 	}
@@ -50,14 +51,14 @@ func (s *Service) CatchUp(ctx context.Context) error {
 //
 // The pause reveals whether a token is valid, even if the request is never authenticated. So there
 // is none if the audit log must record each use of a valid token.
-func (s *Service) Throttle(authorization string) {
-	if s.replica.Flooded() && !s.audit.recordsSuccess() && s.unknownToken(authorization) {
+func (s *authService) Throttle(authorization string) {
+	if s.core.replica.Flooded() && !s.core.audit.recordsSuccess() && s.core.unknownToken(authorization) {
 		replica.Pause()
 	}
 }
 
 // unknownToken is false for passwords, which have their own queues.
-func (s *Service) unknownToken(authorization string) bool {
+func (s *Core) unknownToken(authorization string) bool {
 	v, state := inHeader(authorization, true).value, s.state.Current()
 	var c credential
 	switch s.directory.kindOf(state, v).name {
@@ -76,3 +77,18 @@ func (s *Service) unknownToken(authorization string) bool {
 }
 
 func reportRead(ctx context.Context, read freshness.Read) { reportOf(ctx).readBy(string(read)) }
+
+// minUnused is the shortest time that can be asked for: uses are recorded by the hour,
+// and this node may not know the latest ones of other nodes yet.
+const minUnused = time.Hour
+
+// unusedIn returns an up-to-date state for a list, and a function that reports whether a record
+// that was last touched at a time belongs in the list.
+func (s *Core) unusedIn(ctx context.Context, unusedFor time.Duration) (*fsm.State, func(touched int64) bool, error) {
+	if unusedFor != 0 && unusedFor < minUnused {
+		return nil, nil, &ArgumentError{"[unused_for] must be at least 1h: uses are recorded by the hour"}
+	}
+	state, err := s.Fresh(ctx)
+	since := s.now().Add(-unusedFor).UnixMilli()
+	return state, func(touched int64) bool { return unusedFor == 0 || touched <= since }, err
+}

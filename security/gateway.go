@@ -13,40 +13,6 @@ import (
 	"jeton/security/internal/stored"
 )
 
-// GatewayRequirement is what a gateway requires of a caller. All conditions must hold;
-// without any, nobody passes.
-type GatewayRequirement struct {
-	Conditions []GatewayCondition
-	// Users also admits users. Otherwise only service accounts pass, so that the password
-	// of an administrator never opens a service.
-	Users bool
-	// Audience names the service behind the gateway. An access token that is bound to services
-	// passes only if this is one of them. Other credentials pass whatever it is.
-	Audience string
-}
-
-// GatewayCondition holds if one of its values does.
-type GatewayCondition struct {
-	Kind   GatewayConditionKind
-	Values []string
-}
-
-// GatewayConditionKind says what the values of a condition are.
-type GatewayConditionKind string
-
-// The kinds of conditions, as gateways write them.
-const (
-	RequireAccount   GatewayConditionKind = "account"   // NAMESPACE/SERVICE; * matches any text
-	RequireRole      GatewayConditionKind = "role"      // a role that exists
-	RequirePrivilege GatewayConditionKind = "privilege" // APPLICATION:PRIVILEGE, on all resources
-)
-
-// String returns the condition as gateways write it.
-func (c GatewayCondition) String() string { return string(c.Kind) + "=" + strings.Join(c.Values, ",") }
-
-// UnmetServiceAccount is PermissionError.Unmet for a user that a gateway does not admit.
-const UnmetServiceAccount = "a service account"
-
 // actionGateway is the audit log's name for passing a gateway. No privilege grants it: the
 // gateway's requirement decides.
 const actionGateway = "cluster:monitor/jeton/gateway"
@@ -55,8 +21,8 @@ const actionGateway = "cluster:monitor/jeton/gateway"
 // caller with its current roles. Like Authorize, it refuses only by an up-to-date state.
 // Errors: *PermissionError with Unmet; *AuthenticationError if the credential was revoked
 // meanwhile; ErrNoLeader if an up-to-date state is needed and there is no leader.
-func (s *Service) AuthorizeGateway(ctx context.Context, who Identity, want GatewayRequirement) (Identity, error) {
-	now, unmet := who, want.refusesKind(who)
+func (s *protectService) AuthorizeGateway(ctx context.Context, who Identity, want GatewayRequirement) (Identity, error) {
+	now, unmet := who, refusesKind(want, who)
 	var missing []string
 	var refusal error
 	if unmet == "" {
@@ -65,37 +31,37 @@ func (s *Service) AuthorizeGateway(ctx context.Context, who Identity, want Gatew
 				return false, nil
 			}
 			work := account.NewWork(ctx)
-			if unmet = want.unmetBy(work, now, stored.Definitions(state)); unmet != "" {
+			if unmet = unmetBy(want, work, now, stored.Definitions(state)); unmet != "" {
 				missing = s.missingRoles(state, now, want)
 			}
 			return unmet == "", work.Err()
 		}
 		// A caller that a file has authenticated may need no other node.
-		if ok, err := look(s.replica.Trusted(ctx)); !ok || err != nil {
-			if err := s.replica.Decide(ctx, look); err != nil && !errors.Is(err, errMiss) {
+		if ok, err := look(s.core.replica.Trusted(ctx)); !ok || err != nil {
+			if err := s.core.replica.Decide(ctx, look); err != nil && !errors.Is(err, errMiss) {
 				return Identity{}, err
 			}
 		}
 	}
 	if refusal != nil {
-		return Identity{}, s.audit.refusedFor(ctx, actionGateway, noLongerValid(who))
+		return Identity{}, s.core.audit.refusedFor(ctx, actionGateway, noLongerValid(who))
 	}
 	if unmet != "" {
-		err := &PermissionError{Action: actionGateway, Caller: now, MissingRoles: missing, Unmet: unmet, reason: want.reasonFor(now, unmet)}
-		s.audit.access(ctx, now, actionGateway, err)
+		err := &PermissionError{Action: actionGateway, Caller: now, MissingRoles: missing, Unmet: unmet, Code: reasonFor(want, now, unmet)}
+		s.core.audit.access(ctx, now, actionGateway, err)
 		return Identity{}, err
 	}
-	s.audit.access(ctx, now, actionGateway, nil)
+	s.core.audit.access(ctx, now, actionGateway, nil)
 	now.Roles = now.existingRoles()
 	return now, nil
 }
 
 // missingRoles are the roles that the caller has or the gateway requires, but that do not exist.
-func (s *Service) missingRoles(state *fsm.State, who Identity, want GatewayRequirement) []string {
-	missing := slices.Clone(who.missing)
+func (s *protectService) missingRoles(state *fsm.State, who Identity, want GatewayRequirement) []string {
+	missing := slices.Clone(who.MissingRoles())
 	for _, c := range want.Conditions {
 		for _, name := range c.Values {
-			if _, ok := s.directory.roleNamed(state, name); !ok && c.Kind == RequireRole && !slices.Contains(missing, name) {
+			if _, ok := s.core.directory.roleNamed(state, name); !ok && c.Kind == RequireRole && !slices.Contains(missing, name) {
 				missing = append(missing, name)
 			}
 		}
@@ -104,9 +70,9 @@ func (s *Service) missingRoles(state *fsm.State, who Identity, want GatewayRequi
 }
 
 // refusesKind returns what the caller lacks whatever its roles are, or "".
-func (r GatewayRequirement) refusesKind(who Identity) string {
+func refusesKind(r GatewayRequirement, who Identity) string {
 	switch {
-	case who.credential == nil:
+	case who.Credential() == nil:
 		return "a credential"
 	case len(r.Conditions) == 0:
 		return "a requirement"
@@ -125,11 +91,11 @@ func (r GatewayRequirement) refusesKind(who Identity) string {
 }
 
 // reasonFor returns the reason for refusing a caller that lacks something.
-func (r GatewayRequirement) reasonFor(who Identity, unmet string) string {
+func reasonFor(r GatewayRequirement, who Identity, unmet string) string {
 	switch {
 	case len(r.Conditions) == 0:
 		return reason.Misconfigured
-	case unmet != r.refusesKind(who):
+	case unmet != refusesKind(r, who):
 		return reason.UnmetRequirement
 	case who.ServiceAccount || who.Service != "" || !who.validFor(r.Audience):
 		return reason.WrongAudience
@@ -138,17 +104,17 @@ func (r GatewayRequirement) reasonFor(who Identity, unmet string) string {
 }
 
 // unmetBy returns the first condition that does not hold, or "".
-func (r GatewayRequirement) unmetBy(work *account.Work, who Identity, resolve account.Resolver) string {
+func unmetBy(r GatewayRequirement, work *account.Work, who Identity, resolve account.Resolver) string {
 	for _, c := range r.Conditions {
 		holds := func(value string) bool {
 			switch c.Kind {
 			case RequireAccount:
 				return who.ServiceAccount && wildcard.MatchStars(value, who.Username)
 			case RequireRole:
-				return slices.Contains(who.Roles, value) && !slices.Contains(who.missing, value)
+				return slices.Contains(who.Roles, value) && !slices.Contains(who.MissingRoles(), value)
 			case RequirePrivilege:
 				application, privilege, ok := strings.Cut(value, ":")
-				return ok && who.privileges.Check(work, account.PrivilegesRequest{Application: []account.ApplicationPrivileges{{
+				return ok && who.Privileges().Check(work, account.PrivilegesRequest{Application: []account.ApplicationPrivileges{{
 					Application: application, Privileges: []string{privilege}, Resources: []string{"*"},
 				}}}, resolve).HasAll
 			}
@@ -159,17 +125,4 @@ func (r GatewayRequirement) unmetBy(work *account.Work, who Identity, resolve ac
 		}
 	}
 	return ""
-}
-
-// existingRoles are the assigned roles that exist. Deleting a role takes it from everybody. The
-// result must not be modified.
-func (id Identity) existingRoles() []string {
-	if len(id.missing) == 0 {
-		return slices.Clip(id.Roles)
-	}
-	missing := slices.Sorted(slices.Values(id.missing))
-	return slices.DeleteFunc(slices.Clone(id.Roles), func(name string) bool {
-		_, is := slices.BinarySearch(missing, name)
-		return is
-	})
 }

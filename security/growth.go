@@ -69,7 +69,7 @@ func reducesAccess(before, after *fsm.State, c fsm.Command) bool {
 	narrowed := func(kind *resource.Kind, name resource.Name) bool {
 		previous, existed := stored.Find(before, kind, name)
 		next, _ := stored.Find(after, kind, name)
-		return existed && (&change{kind: kind, settings: next.Settings}).reduces(previous.Settings)
+		return existed && reduces(kind, next.Settings, previous.Settings)
 	}
 	switch c := c.(type) {
 	case *fsm.PutServiceAccount:
@@ -132,4 +132,9 @@ func losesPattern(before, after account.Global) bool {
 // losesEntry compares by position, so that its cost is linear.
 func losesEntry[E any](before, after []E) bool {
 	return len(after) < len(before) || !slices.EqualFunc(before, after[:len(before)], func(a, b E) bool { return reflect.DeepEqual(a, b) })
+}
+
+// CheckGrowth refuses in a dry run what a proposal would refuse for lack of memory.
+func (s *Core) CheckGrowth(before *fsm.State, c fsm.Command, change budget.Change) error {
+	return checkGrowth(s.proposer.memory, before, c, change)
 }

@@ -24,29 +24,16 @@ const (
 // newGuardUses returns the log of what guards admit. crashed is set if the previous process had guards, and
 // did not shut down gracefully.
 func newGuardUses(t *auditTrail, crashed bool) *guarduses.Log {
-	uses := guarduses.New(func(e audit.Event) {
-		if t.wants(e.Kind) {
-			t.auditor.Record(e)
-		}
-	}, t.drain)
+	uses := guarduses.New(t.RecordEvent, t.drain)
 	if crashed { // guards may still hold leases from the previous process
 		uses.Missing("", 0, time.UnixMilli(0), t.now().Add(lending.DefaultLength))
 	}
 	return uses
 }
 
-// drain waits briefly until the recorded events can be found.
-func (t *auditTrail) drain() {
-	if log, queues := t.auditor.(interface{ Drain(context.Context) }); queues {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		defer cancel()
-		log.Drain(ctx)
-	}
-}
-
 // noteUnreported implements lending.Config.Unreported.
-func (s *Service) noteUnreported(g lending.Guard, count int64, age time.Duration) {
-	s.guardUses.Missing(g.Service, count, s.now().Add(-age-guarduses.Lag), s.now())
+func (s *protectService) noteUnreported(g lending.Guard, count int64, age time.Duration) {
+	s.guardUses.Missing(g.Service, count, s.core.Now().Add(-age-guarduses.Lag), s.core.Now())
 }
 
 // A guard without a session may admit callers by its outage time. It says how many in its next session, before it
@@ -65,7 +52,7 @@ func outageSpan(state *fsm.State, row *fsm.OutageGuard, now time.Time) (from, to
 
 // lostGuards returns the rows of the guards that have no session, as far as this node can tell. Each member
 // speaks for its own guards, also if it cannot record their loss.
-func (s *Service) lostGuards(ctx context.Context, state *fsm.State) (lost []*fsm.OutageGuard) {
+func (s *protectService) lostGuards(ctx context.Context, state *fsm.State) (lost []*fsm.OutageGuard) {
 	own := map[string]bool{}
 	keys, _ := s.outages.Uninformed(ctx, 0) // every state has that index, and every session knows of it
 	for _, key := range keys {
@@ -80,8 +67,8 @@ func (s *Service) lostGuards(ctx context.Context, state *fsm.State) (lost []*fsm
 }
 
 // writeGaps records in the audit log that the guards of these rows will never report.
-func (s *Service) writeGaps(state *fsm.State, rows []*fsm.OutageGuard) {
-	since, now := map[string]time.Time{}, s.now()
+func (s *protectService) writeGaps(state *fsm.State, rows []*fsm.OutageGuard) {
+	since, now := map[string]time.Time{}, s.core.Now()
 	for _, row := range rows {
 		if from, _ := outageSpan(state, row, now); since[row.Service].IsZero() || from.Before(since[row.Service]) {
 			since[row.Service] = from
@@ -91,9 +78,9 @@ func (s *Service) writeGaps(state *fsm.State, rows []*fsm.OutageGuard) {
 }
 
 // proposeOutages implements outage.Config.Propose. It writes the gaps of the rows that a purge is about to drop.
-func (s *Service) proposeOutages(ctx context.Context, c fsm.Command) (fsm.Code, error) {
-	if note, is := c.(*fsm.NoteOutages); is && note.Purge && s.audit.wants(audit.AccessGranted) {
-		state, err := s.Fresh(ctx) // a node that has just started may not have the rows yet
+func (s *protectService) proposeOutages(ctx context.Context, c fsm.Command) (fsm.Code, error) {
+	if note, is := c.(*fsm.NoteOutages); is && note.Purge && s.core.audit.wants(audit.AccessGranted) {
+		state, err := s.core.Fresh(ctx) // a node that has just started may not have the rows yet
 		if err != nil {
 			return "", err
 		}
@@ -102,24 +89,24 @@ func (s *Service) proposeOutages(ctx context.Context, c fsm.Command) (fsm.Code, 
 			return !rows.IsOver(row, note.Now)
 		}))
 	}
-	return s.AsNode().Outcome(ctx, c)
+	return s.asNode.Outcome(ctx, c)
 }
 
 // noteLeaving writes the gaps of the rows that a guard's last message releases, unless it has a session in which
 // to say what it has admitted.
-func (s *Service) noteLeaving(service string, r lending.Request) {
+func (s *protectService) noteLeaving(service string, r lending.Request) {
 	// A guard that begins to drain keeps its session, and names it last.
 	if s.lender.Knows(r.Session) || r.Leaving && len(r.Forget) > 0 && s.lender.Knows(r.Forget[len(r.Forget)-1]) {
 		return
 	}
-	state := s.state.Current()
+	state := s.core.state.Current()
 	s.writeGaps(state, outage.RowsOf(state, service, r.Forget))
 }
 
 // flushGuardUses writes what guards have admitted. While a guard is lost, each call also marks the last minute
 // as a gap, for those who ship the log instead of searching it.
-func (s *Service) flushGuardUses() {
-	rows, now := s.state.Current().Outages(), s.now()
+func (s *protectService) flushGuardUses() {
+	rows, now := s.core.state.Current().Outages(), s.core.Now()
 	for row := range rows.Guards() {
 		// A guard that moves to another node is lost for a moment.
 		if lost := now.UnixMilli() - row.Vanished; row.Vanished != 0 && row.Forgotten == nil && lost > reportDelay.Milliseconds() && lost < row.Outage {
@@ -129,16 +116,9 @@ func (s *Service) flushGuardUses() {
 	s.guardUses.Flush()
 }
 
-// guardedAudit searches a node's audit log after adding what its guards have admitted so far.
-type guardedAudit struct {
-	AuditSearcher
-	service *Service
-}
-
-// Prepare implements auditsearch.Preparer.
-func (a guardedAudit) Prepare(ctx context.Context, q audit.Query) (gaps []audit.Gap) {
-	s := a.service
-	defer s.audit.drain()
+// PrepareSearch adds to the audit log what this node's guards have admitted so far, and returns what is still missing.
+func (s *protectLocal) PrepareSearch(ctx context.Context, q audit.Query) (gaps []audit.Gap) {
+	defer s.core.audit.drain()
 	if !q.CoversGuardsOf("") {
 		return nil
 	}
@@ -148,30 +128,30 @@ func (a guardedAudit) Prepare(ctx context.Context, q audit.Query) (gaps []audit.
 			lacks[service] = audit.Gap{Events: "requests that guards of " + service + " admitted", Cause: cause, Before: before}
 		}
 	}
-	if q.Until.IsZero() || s.now().Sub(q.Until) < lossNoticed {
+	if q.Until.IsZero() || s.core.Now().Sub(q.Until) < lossNoticed {
 		ctx, cancel := context.WithTimeout(ctx, reportPatience)
 		defer cancel()
 		for _, late := range s.lender.Poll(ctx, q.CoversGuardsOf) {
-			lack(late.Service, audit.NotPolled, s.now())
+			lack(late.Service, audit.NotPolled, s.core.Now())
 		}
 	}
 	// The rows come before the flush, because a guard reports before its row is deleted.
-	state := s.state.Current()
+	state := s.core.state.Current()
 	for _, row := range s.lostGuards(ctx, state) {
-		if from, to := outageSpan(state, row, s.now()); q.Until.IsZero() || !from.After(q.Until) {
+		if from, to := outageSpan(state, row, s.core.Now()); q.Until.IsZero() || !from.After(q.Until) {
 			lack(row.Service, audit.InOutage, to)
 		}
 	}
-	for _, o := range s.LocalOutages() {
+	for _, o := range s.localOutages() {
 		if o.NodeUntil > 0 {
-			lack(o.Service, audit.InOutage, s.now())
+			lack(o.Service, audit.InOutage, s.core.Now())
 		}
 	}
 	s.guardUses.Flush()
 	const maxNamed = 5
 	for i, service := range slices.Sorted(maps.Keys(lacks)) {
 		if i == maxNamed {
-			return append(gaps, audit.Gap{Events: "requests that guards of further services admitted", Cause: lacks[service].Cause, Before: s.now()})
+			return append(gaps, audit.Gap{Events: "requests that guards of further services admitted", Cause: lacks[service].Cause, Before: s.core.Now()})
 		}
 		gaps = append(gaps, lacks[service])
 	}

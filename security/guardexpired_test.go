@@ -75,7 +75,7 @@ func (s *openStreams) recheck() {
 func TestTheExpiredTokensOfStreamsCountAgainstNoLimitOfTheCaller(t *testing.T) {
 	const streams = 900 // about half of the namespace's limit
 	s := newOpenStreams(t, ordersName)
-	s.oauth.limit = 2 * streams
+	s.tokenService.Limit = 2 * streams
 	for range 3 {
 		s.add(ordersName, streams)
 		s.outliveTokens()
@@ -112,7 +112,7 @@ func TestOnlyTheServiceWithTooManyExpiredTokensLosesStreams(t *testing.T) {
 func TestTheStreamsOfOneServiceDoNotShortenTheTokensForAnother(t *testing.T) {
 	const streams = 1000 // over half of the namespace's limit, and of the account's
 	s := newOpenStreams(t, ordersName)
-	s.oauth.limit = 2 * streams
+	s.tokenService.Limit = 2 * streams
 	expectPermitted(t, s.serviceAs(elastic, "ads/feed", `{"outage": "1h", "allow": {"apps": {"accounts": ["apps/*"]}}}`))
 	s.add(ordersName, streams)
 	s.outliveTokens()

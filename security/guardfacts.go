@@ -95,7 +95,7 @@ func (guardTerms) Used(int, int64, lending.Addresses) {}
 // the same terms, the same rules then admit its requests. It refers to no record but its service's, which
 // the terms pay for.
 type guardYes struct {
-	service *Service
+	service *protectService
 	record  *fsm.Record
 	basis   *basis
 	outline lending.Outline
@@ -125,7 +125,7 @@ type admittingRule struct {
 // callerDigest covers the roles that do not exist too, because a fact rests on their names.
 func callerDigest(who Identity) [sha256.Size]byte {
 	text := binary.AppendVarint(make([]byte, 0, 256), who.Expires)
-	for _, roles := range [][]string{who.Roles, who.missing} {
+	for _, roles := range [][]string{who.Roles, who.MissingRoles()} {
 		for _, role := range roles {
 			text = append(append(text, role...), 0)
 		}
@@ -136,34 +136,34 @@ func callerDigest(who Identity) [sha256.Size]byte {
 
 // lend returns what a guard may know about the caller of a request that passes, and a loan if its session
 // is at this node. presented is zero for an open request, whose loan admits no new ones.
-func (s *Service) lend(session string, state *fsm.State, p *policy, b *basis, presented Identity) lending.Yes {
+func (s *protectService) lend(session string, state *fsm.State, p *policy, b *basis, presented Identity) lending.Yes {
 	if !s.lender.Knows(session) {
 		return lending.Yes{}
 	}
-	who, err := b.identify(s.directory, state)
+	who, err := s.core.directory.identify(b, state)
 	if err != nil || !who.ServiceAccount || who.Token.Type == TokenTypeFile {
 		return lending.Yes{}
 	}
 	// Which token or trust an imported key or a JWT belongs to depends on more than the basis.
-	key, imported := presented.credential.(*importedKeyCredential)
-	_, isJWT := presented.credential.(*jwtCredential)
-	budget := s.budgetOf(state, who.Username)
+	imported, ambiguous := presented.PresentedKey()
+	isJWT := presented.PresentedJWT()
+	budget := s.core.budgetOf(state, who.Username)
 	fact := &guardYes{
 		service: s, record: p.record, basis: b, account: who.Username, caller: callerDigest(who),
-		unchecked: imported || isJWT || max(len(who.Roles), len(who.limit)) > fewRoles,
+		unchecked: imported || isJWT || max(len(who.Roles), len(who.RoleLimit())) > fewRoles,
 		token:     TokenRef{strings.Clone(who.Token.Name), who.Token.Type},
-		previous:  who.serviceToken != nil && who.secret != &who.serviceToken.Hash,
-		ownTeam:   budget == s.budgetOf(state, p.record.Name),
+		previous:  who.UsesPreviousSecret(),
+		ownTeam:   budget == s.core.budgetOf(state, p.record.Name),
 	}
 	yes := lending.Yes{Ends: s.timeLeft(who.Expires)}
 	if presented.Username != "" {
 		yes.Rules, yes.Expires = fact.admit(p, who, presented.Expires)
 	}
 	if presented.Username != "" && p.record.Outage > 0 {
-		yes.Valid, yes.Extends, yes.Pinned = s.timeLeft(presented.Expires), b.Access != "", imported && key.text != ""
+		yes.Valid, yes.Extends, yes.Pinned = s.timeLeft(presented.Expires), b.Access != "", ambiguous
 	}
-	fact.describe(who, budget, imported && key.text != "")
-	credential, ref := presented.credential, who.Token // keeps the two identities off the heap
+	fact.describe(who, budget, ambiguous)
+	credential, ref := presented.Credential(), who.Token // keeps the two identities off the heap
 	yes.Loan = s.lender.Lend(session, termsIn(state, p.record), fact, func(swept guardState) bool {
 		if !fact.hasSameCaller(swept) {
 			return false
@@ -171,7 +171,7 @@ func (s *Service) lend(session string, state *fsm.State, p *policy, b *basis, pr
 		if !imported && !isJWT {
 			return true
 		}
-		same, err := credential.identify(s.directory, swept.State)
+		same, err := s.core.directory.identify(credential, swept.State)
 		return err == nil && same.Username == fact.account && *same.Token == *ref
 	})
 	if yes.ID == 0 {
@@ -193,7 +193,7 @@ func (y *guardYes) admit(p *policy, who Identity, expires int64) (positions []in
 		}
 	}
 	y.until = expires
-	if latest := y.service.now().Truncate(time.Hour).Add(time.Hour + hourSpread); !y.ownTeam && (expires == 0 || expires > latest.UnixMilli()) {
+	if latest := y.service.core.Now().Truncate(time.Hour).Add(time.Hour + hourSpread); !y.ownTeam && (expires == 0 || expires > latest.UnixMilli()) {
 		y.until, expires = latest.UnixMilli(), latest.Add(-rand.N(hourSpread)).UnixMilli()
 	}
 	return positions, y.service.timeLeft(expires)
@@ -228,11 +228,11 @@ func (y *guardYes) describe(who Identity, budget string, likeJWT bool) {
 }
 
 // timeLeft converts a time in Unix milliseconds, or zero for never, to a duration for a guard.
-func (s *Service) timeLeft(at int64) int64 {
+func (s *protectService) timeLeft(at int64) int64 {
 	if at == 0 {
 		return 0
 	}
-	return max(1, lending.Shortened(time.UnixMilli(at).Sub(s.now())))
+	return max(1, lending.Shortened(time.UnixMilli(at).Sub(s.core.Now())))
 }
 
 // Outline implements lending.Fact.
@@ -247,47 +247,29 @@ func (y *guardYes) Holds(state guardState) bool {
 }
 
 func (y *guardYes) hasSameCaller(state guardState) bool {
-	who, err := y.basis.identify(y.service.directory, state.State)
+	who, err := y.service.core.directory.identify(y.basis, state.State)
 	return err == nil && callerDigest(who) == y.caller
 }
 
 // Used implements lending.Fact. It records what CheckService would have.
 func (y *guardYes) Used(position int, count int64, from lending.Addresses) {
-	s, now := y.service, y.service.now()
+	s, now := y.service, y.service.core.Now()
 	i, admits := slices.BinarySearchFunc(y.rules, position, func(r admittingRule, position int) int { return cmp.Compare(r.position, position) })
 	if !admits || y.until != 0 && now.Add(-reportDelay).UnixMilli() > y.until {
 		return
 	}
 	s.calls.CountMany(y.record, fsm.CallKey{Account: y.account, Rule: y.rules[i].name}, count, now)
-	if s.audit.wants(audit.AccessGranted) {
+	if s.core.audit.wants(audit.AccessGranted) {
 		key := guarduses.Key{Service: y.record.Name, Rule: y.rules[i].name, Account: y.account, TokenName: y.token.Name, TokenType: y.token.Type, Previous: y.previous}
-		s.guardUses.Add(key, s.budgetOf(s.state.Current(), key.Service), count, from, now)
+		s.guardUses.Add(key, s.core.budgetOf(s.core.state.Current(), key.Service), count, from, now)
 	}
 	if hour := now.Truncate(time.Hour).Unix(); !y.ownTeam || y.notedHour.Swap(hour) == hour {
 		return
 	}
-	switch who, err := y.basis.identify(s.directory, s.state.Current()); {
-	case err != nil:
-	case who.Workload != nil:
-		s.uses.NoteTrust(who.Workload.record, now)
-	case y.basis.Access == "":
-		s.uses.NoteToken(who.serviceToken, *who.secret, now)
+	if who, err := s.core.directory.identify(y.basis, s.core.state.Current()); err == nil {
+		s.core.NoteUse(who, now)
 	}
-}
-
-// budgetOf returns the name of the budget that an account or a service belongs to.
-func (s *Service) budgetOf(state *fsm.State, name string) string {
-	return s.directory.budgets(state).Of(name).Name
-}
-
-// TeamOf names those with whom a caller shares an overloaded node's time: the budget of a service account, or else
-// the user alone.
-func (s *Service) TeamOf(who Identity) string {
-	if !who.ServiceAccount {
-		return "user " + who.Username
-	}
-	return s.budgetOf(s.state.Current(), who.Username)
 }
 
 // TeamOfGuard returns the team of the guard that has a session. It returns "" if the session is not at this node.
-func (s *Service) TeamOfGuard(session string) string { return s.lender.BudgetOf(session) }
+func (s *protectService) TeamOfGuard(session string) string { return s.lender.BudgetOf(session) }

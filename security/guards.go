@@ -47,16 +47,19 @@ type guardLender interface {
 }
 
 // Lender returns the guards that borrow from this node's lease. It is for the program that runs the node.
-func (s *Service) Lender() Guards { return s.lender }
+func (s *protectLocal) Lender() Guards { return s.lender }
+
+// KnowsGuard reports whether a guard has that session at this node.
+func (s *protectService) KnowsGuard(session string) bool { return s.lender.Knows(session) }
 
 // DisownGuards ends the sessions of this node's guards, and makes them drop what they have learned here. It is for
 // the program that runs the node, when the node's state is wrong.
-func (s *Service) DisownGuards() { s.lender.Disown() }
+func (s *protectLocal) DisownGuards() { s.lender.Disown() }
 
 // AuthenticateGuard is Authenticate for a guard of the service. If a JWT matches the trusts of several
 // accounts, it chooses the service's, so another team's trust cannot lock the guard out.
-func (s *Service) AuthenticateGuard(ctx context.Context, name, authorization string) (Identity, error) {
-	who, err := s.AuthenticateFor(s.withOutage(ctx, name, 0), GatewayRequirement{Conditions: []GatewayCondition{{RequireAccount, []string{name}}}, Users: true}, authorization)
+func (s *protectService) AuthenticateGuard(ctx context.Context, name, authorization string) (Identity, error) {
+	who, err := s.core.service.AuthenticateFor(s.withOutage(ctx, name, 0), GatewayRequirement{Conditions: []GatewayCondition{{RequireAccount, []string{name}}}, Users: true}, authorization)
 	if err != nil {
 		return Identity{}, err
 	}
@@ -64,26 +67,26 @@ func (s *Service) AuthenticateGuard(ctx context.Context, name, authorization str
 }
 
 // authorizeGuard audits only refusals, because each guard sends several requests a second.
-func (s *Service) authorizeGuard(ctx context.Context, who Identity, name string) error {
+func (s *protectService) authorizeGuard(ctx context.Context, who Identity, name string) error {
 	if who.ServiceAccount && who.Username == name && len(who.Audiences) == 0 && who.Service == "" {
 		return nil
 	}
 	err := &PermissionError{Action: actionGuard, Caller: who, Outside: "a guard must log in as the service account [" + name + "], with a token that is not bound to a service"}
-	s.audit.access(ctx, who, actionGuard, err)
+	s.core.audit.access(ctx, who, actionGuard, err)
 	return err
 }
 
 // ReleasesSession reports whether a message is a guard's last, and names a session of the service that still has an
 // outage row. A session's id is a secret, so RenewGuard needs no credential for such a message.
-func (s *Service) ReleasesSession(name string, r lending.Request) bool {
-	return r.End && len(outage.RowsOf(s.state.Current(), name, r.Forget)) > 0
+func (s *protectService) ReleasesSession(name string, r lending.Request) bool {
+	return r.End && len(outage.RowsOf(s.core.state.Current(), name, r.Forget)) > 0
 }
 
 // maxGuardName bounds the name that a guard states, in characters.
 const maxGuardName = 100
 
 // RenewGuard opens, renews or ends the session of a guard. Errors include *NotFoundError.
-func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
+func (s *protectService) RenewGuard(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
 	if r.End { // the session's secret is enough, because the guard's own credential may be revoked
 		s.noteLeaving(name, r)
 		s.fleet.NoteGuard(name, source(ctx), r, who.Username == name, "")
@@ -99,32 +102,32 @@ func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r l
 		s.fleet.NoteGuard(name, source(ctx), r, true, s.tlsProblem(name, response.TLS))
 	}
 	if r.WantsTicket {
-		response.Ticket = ticketFor(s.state.Current(), name, s.now())
+		response.Ticket = ticketFor(s.core.state.Current(), name, s.core.Now())
 	}
 	return response, err
 }
 
-func (s *Service) renewSession(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
+func (s *protectService) renewSession(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
 	if r.Session == "" {
 		return s.openSession(ctx, who, name, r)
 	}
-	if s.replica.InOutage(s.withOutage(ctx, name, 0)) {
+	if s.core.replica.InOutage(s.withOutage(ctx, name, 0)) {
 		return lending.Response{}, &NotReadyError{Reason: "this node has no lease; use another node"}
 	}
 	return s.outages.Renew(ctx, name, r), nil
 }
 
-func (s *Service) openSession(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
+func (s *protectService) openSession(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
 	state, fresh, err := s.stateForSession(ctx, name, r.Floor)
 	if err != nil {
 		return lending.Response{}, err
 	}
-	p := s.directory.policies.named(state, name)
+	p := s.policies.named(state, name)
 	if p == nil {
 		return lending.Response{}, &NotFoundError{resource.Services.Name, name}
 	}
 	guard, terms := lending.Guard{Service: name, Name: fmt.Sprintf("%.*s", maxGuardName, token.Redact(r.Name)), Address: source(ctx)}, termsIn(state, p.record)
-	guard.Budget, guard.Host = s.budgetOf(state, name), jetonfleet.Host(r.Name)
+	guard.Budget, guard.Host = s.core.budgetOf(state, name), jetonfleet.Host(r.Name)
 	guard.Outdated = p.guardLevel() > max(r.Level, resource.Services.Level)
 	described := terms.describe(p)
 	if r.WantsTicket {
@@ -147,7 +150,7 @@ func (s *Service) openSession(ctx context.Context, who Identity, name string, r 
 	if err != nil {
 		return lending.Response{}, err
 	}
-	s.audit.access(ctx, who, actionGuard, nil)
+	s.core.audit.access(ctx, who, actionGuard, nil)
 	return lending.Response{Session: session, Terms: described, Revocation: state.LastRevocation()}, nil
 }
 
@@ -176,7 +179,7 @@ func segments(patterns []string) (paths [][]string) {
 }
 
 // yesFor returns what a guard learns about a request that CheckService lets pass.
-func (s *Service) yesFor(session string, v *serviceVerdict, caller Identity) *lending.Yes {
+func (s *protectService) yesFor(session string, v *serviceVerdict, caller Identity) *lending.Yes {
 	if caller.Username == "" {
 		return new(lending.Yes)
 	}
@@ -198,7 +201,7 @@ const (
 
 // Recheck says which of a guard's open requests may continue. Like CheckService, it refuses only by an
 // up-to-date state. It counts no call and writes no audit event, because the requests are not new.
-func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lending.Recheck) (lending.Rechecked, error) {
+func (s *protectService) Recheck(ctx context.Context, who Identity, name string, r lending.Recheck) (lending.Rechecked, error) {
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
 		return lending.Rechecked{}, err
 	}
@@ -216,7 +219,7 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 	}
 	var judgedIn *fsm.State // nil unless passes is complete
 	deciding := s.withOutage(ctx, name, r.Floor)
-	err := s.replica.Decide(deciding, func(state *fsm.State) (bool, error) {
+	err := s.core.replica.Decide(deciding, func(state *fsm.State) (bool, error) {
 		judgedIn = nil
 		for i, open := range r.Requests {
 			if working.Err() != nil {
@@ -265,10 +268,10 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 			if working.Err() != nil || positions > maxPositions {
 				r.Session = "" // the remaining requests continue without a loan
 			}
-			p := s.directory.policies.named(judgedIn, name)
+			p := s.policies.named(judgedIn, name)
 			yes := s.lend(r.Session, judgedIn, p, caller.essence(), Identity{})
 			if r.Requests[i].Carry && yes.ID != 0 {
-				who, _ := caller.identify(s.directory, judgedIn)
+				who, _ := s.core.directory.identify(&caller.basis, judgedIn)
 				yes.Rules = p.Positions(service.Caller{Account: who.Username, Roles: who.existingRoles()})
 				positions += len(yes.Rules)
 			}
@@ -285,16 +288,16 @@ func requestOfOpen(name string, open lending.OpenRequest) ServiceRequest {
 // mayContinue judges an open request. Its service has acted on the caller's name and roles, so the request
 // ends when the caller loses one of them, even if the service is only observed. temporary is set if the request
 // depends on a rule that expires.
-func (s *Service) mayContinue(state *fsm.State, r ServiceRequest, admitted *admission) (passes, temporary bool) {
+func (s *protectService) mayContinue(state *fsm.State, r ServiceRequest, admitted *admission) (passes, temporary bool) {
 	v := s.verdictIn(state, r)
 	open := v.public || v.observed()
 	if admitted == nil {
 		return open, false
 	}
-	who, err := s.directory.identify(&admitted.basis, state)
+	who, err := s.core.directory.identify(&admitted.basis, state)
 	if err != nil {
 		return false, false
 	}
-	v.judgeCaller(who, r, s.now)
+	v.judgeCaller(who, r, s.core.Now)
 	return (open || v.refusal == nil) && len(intersection(admitted.Roles, v.caller.Roles)) == len(admitted.Roles), !open && v.temporary
 }

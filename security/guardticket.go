@@ -18,14 +18,14 @@ func ticketFor(state *fsm.State, service string, at time.Time) string {
 }
 
 // decisionFor returns nil unless the request has a valid ticket.
-func (s *Service) decisionFor(r ServiceRequest, v *serviceVerdict) *lending.Decision {
+func (s *protectService) decisionFor(r ServiceRequest, v *serviceVerdict) *lending.Decision {
 	if r.GuardTicket == "" {
 		return nil
 	}
 	isOf := func(at time.Time) bool {
 		return hmac.Equal([]byte(r.GuardTicket), []byte(ticketFor(v.state, r.Service, at)))
 	}
-	if now := s.now(); !isOf(now) && !isOf(now.Add(-time.Hour)) && !isOf(now.Add(time.Minute)) { // clocks differ
+	if now := s.core.Now(); !isOf(now) && !isOf(now.Add(-time.Hour)) && !isOf(now.Add(time.Minute)) { // clocks differ
 		return nil
 	}
 	c := causeFor("", v.caller)

@@ -165,9 +165,9 @@ func (id Identity) isSelf(username string) bool {
 	return id.Username != "" && id.deniedRunAs == "" && (username == "" || username == id.Username)
 }
 
-// is reports whether the caller is that user and authenticated with a password.
-func (id Identity) is(username string) bool {
-	return id.Username == username && id.RunBy == nil && id.Type == TypeRealm
+// hasPasswordOf reports whether the caller is that user and authenticated with a password.
+func (id Identity) hasPasswordOf(username string) bool {
+	return id.Username == username && id.RunBy == nil && id.deniedRunAs == "" && id.Type == TypeRealm
 }
 
 // ReservedUser is the user of a new cluster.

@@ -2,28 +2,18 @@ package security
 
 import (
 	"context"
-	"log/slog"
 	"time"
 
 	"jeton/internal/fanout"
 	"jeton/security/internal/issuerkeys"
-	"jeton/security/trust"
 )
 
-// KeySource is what KeepKeys needs from the node.
-type KeySource struct {
-	// Fetch returns the issuer's key set as it was served.
-	Fetch func(context.Context, trust.Issuer) ([]byte, error)
-	Leads func() bool
-	Log   *slog.Logger
-}
-
 // KeepKeys keeps the keys of issuers up to date until ctx ends. Every node runs it.
-func (s *Service) KeepKeys(ctx context.Context, source KeySource) {
-	s.keys.KeepKeys(ctx, issuerkeys.KeySource(source))
+func (s *Core) KeepKeys(ctx context.Context, source issuerkeys.KeySource) {
+	s.keys.KeepKeys(ctx, source)
 }
 
-func (s *Service) askForKeys(ctx context.Context, body []byte) {
+func (s *Core) askForKeys(ctx context.Context, body []byte) {
 	ask[fanout.Raw](ctx, s.peers, topicFetchKeys, body)
 }
 
@@ -36,7 +26,7 @@ type KeyMetrics struct {
 }
 
 // FetchedKeys returns the node's metrics about issuers, from its own state.
-func (s *Service) FetchedKeys() (list []KeyMetrics) {
+func (s *Core) FetchedKeys() (list []KeyMetrics) {
 	for i := range s.state.Current().Issuers() {
 		if i.Pasted {
 			continue
@@ -49,3 +39,21 @@ func (s *Service) FetchedKeys() (list []KeyMetrics) {
 	}
 	return list
 }
+
+// FetchError says why an issuer's keys were not refreshed. Its previous keys may still be in use.
+type FetchError struct{ Reason string }
+
+func (e *FetchError) Error() string { return e.Reason }
+
+// refreshKeys has the leader fetch an issuer's keys. It acknowledges whatever the fetch returns, because an earlier
+// fetch may have withdrawn a key. Errors include *FetchError.
+func (s *Core) refreshKeys(ctx context.Context, perm Permission, name string) error {
+	failure := s.keys.Await(ctx, name)
+	if err := perm.Confirm(ctx, Revocations{All: true}); err != nil || failure == nil {
+		return err
+	}
+	return &FetchError{failure.Error()}
+}
+
+// FetchKeysSoon has the leader fetch an issuer's keys, and does not wait for that.
+func (s *Core) FetchKeysSoon(name string) { s.keys.FetchNow(name) }

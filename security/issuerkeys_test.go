@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jeton/internal/testing/testissuer"
+	"jeton/security/internal/issuerkeys"
 	"jeton/security/trust"
 )
 
@@ -20,7 +21,7 @@ func TestAnIssuerThatHangsStopsNothingElse(t *testing.T) {
 	hanging := make(chan struct{})
 	var keeper sync.WaitGroup
 	keeper.Go(func() {
-		n.KeepKeys(ctx, KeySource{Leads: func() bool { return true }, Log: n.Logger, Fetch: func(ctx context.Context, i trust.Issuer) ([]byte, error) {
+		n.KeepKeys(ctx, issuerkeys.KeySource{Leads: func() bool { return true }, Log: n.Logger, Fetch: func(ctx context.Context, i trust.Issuer) ([]byte, error) {
 			if i.URL == "https://hangs.example" {
 				close(hanging)
 				<-ctx.Done()
@@ -89,6 +90,8 @@ func (n *node) keepKeys(serve func() ([]byte, error)) (stop func()) {
 	ctx, cancel := context.WithCancel(n.world.T.Context())
 	fetch := func(context.Context, trust.Issuer) ([]byte, error) { return serve() }
 	var keeper sync.WaitGroup
-	keeper.Go(func() { n.KeepKeys(ctx, KeySource{Leads: func() bool { return true }, Log: n.Logger, Fetch: fetch}) })
+	keeper.Go(func() {
+		n.KeepKeys(ctx, issuerkeys.KeySource{Leads: func() bool { return true }, Log: n.Logger, Fetch: fetch})
+	})
 	return func() { cancel(); keeper.Wait() }
 }

@@ -15,10 +15,10 @@ import (
 // ExplainJWT compares a JWT with the trusts that the caller may see, or with those of a.Account. It
 // compares the claims even of a token that has expired or is not signed, and does not count as a
 // use of the token.
-func (s *Service) ExplainJWT(ctx context.Context, who Identity, a Assertion) (trust.Explanation, error) {
-	visible, err := s.authorizeList(ctx, who, account.ActionGetTrusts)
+func (s *trustsService) ExplainJWT(ctx context.Context, who Identity, a Assertion) (trust.Explanation, error) {
+	visible, err := s.core.authorizeList(ctx, who, account.ActionGetTrusts)
 	if err == nil && a.Account != "" {
-		_, err = s.authorizeAccounts(ctx, who, account.ActionGetTrusts, a.Account)
+		_, err = s.core.authorizeAccounts(ctx, who, account.ActionGetTrusts, a.Account)
 	}
 	if err != nil {
 		return trust.Explanation{}, err
@@ -27,7 +27,7 @@ func (s *Service) ExplainJWT(ctx context.Context, who Identity, a Assertion) (tr
 	if err != nil {
 		return trust.Explanation{}, &ArgumentError{err.Error()}
 	}
-	state, err := s.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return trust.Explanation{}, err
 	}
@@ -36,35 +36,24 @@ func (s *Service) ExplainJWT(ctx context.Context, who Identity, a Assertion) (tr
 	}
 
 	e := trust.Explanation{Claims: map[string][]string{}}
-	claims, issuers := signed.Claims(), s.directory.issuers.WithURLs(state, signed.IssuerURLs())
+	claims, issuers := signed.Claims(), s.core.directory.IssuersOf(state, signed)
 	for _, c := range claims {
 		e.Claims[c.Pointer] = append(e.Claims[c.Pointer], c.Value)
 	}
 	var verified *jwtverify.VerifiedJWT
-	e.Issuers, verified = jwtverify.Explain(state, signed, issuers, s.now())
+	e.Issuers, verified = jwtverify.Explain(state, signed, issuers, s.core.Now())
 	if verified == nil {
 		e.Bearer.Reason = jwtverify.WhyUnverified(signed, issuers)
 		e.Exchange = e.Bearer
 	} else {
-		e.Bearer = s.verdict(state, &jwtCredential{verified, jwtUse{}})
-		e.Exchange = s.verdict(state, &jwtCredential{verified, jwtUse{account: a.Account, exchange: true}})
+		e.Bearer = s.core.directory.JudgeBearer(state, verified)
+		e.Exchange = s.core.directory.JudgeExchange(state, verified, a.Account, nil)
 	}
-	if !s.oauth.settings.Enabled {
+	if !s.core.tokenService.Enabled {
 		e.Exchange = trust.Verdict{Reason: "this node creates no access tokens: set xpack.security.authc.token.enabled: true on every node"}
 	}
 	e.Trusts, e.Count = trustindex.ClosestTrusts(state.TrustList(a.Account), claims, func(t *fsm.Trust) bool {
 		return visible.has(t.Account) && slices.ContainsFunc(issuers, func(i jwtverify.ParsedIssuer) bool { return i.Name == t.Issuer })
 	})
 	return e, nil
-}
-
-func (s *Service) verdict(state *fsm.State, c *jwtCredential) trust.Verdict {
-	who, err := c.identify(s.directory, state)
-	if err != nil {
-		return trust.Verdict{Reason: err.Error()}
-	}
-	if _, used := state.UsedJWT(c.jwt.Digest); used && who.Workload.record.SingleUse {
-		return trust.Verdict{Reason: errReplayed.Error()}
-	}
-	return trust.Verdict{Accepted: true, Account: who.Username, Trust: who.Workload.Trust}
 }

@@ -15,11 +15,7 @@ type kind struct {
 	name token.Kind
 	// is reports whether the value is of this kind, valid or not.
 	is           func(*directory, *fsm.State, value) bool
-	authenticate func(*Service, context.Context, value, jwtUse) (Identity, error)
-	// find returns the records that have the value. It may leave out those that are not visible.
-	find func(*Service, *fsm.State, value, visible) found
-	// notOAuth says why /oauth2/revoke does not revoke it.
-	notOAuth string
+	authenticate func(*Core, context.Context, value, jwtUse) (Identity, error)
 }
 
 // kinds recognizes a value for every route. The first row that has a value decides, also if it refuses
@@ -34,60 +30,55 @@ var kinds = []*kind{{
 		key, ok := v.asKey(d)
 		return ok && key.recordIn(d, state) != nil
 	},
-	authenticate: (*Service).byImportedKey,
-	find:         (*Service).findImportedKey,
-	notOAuth:     "an imported key is not revoked here: use `jeton token revoke --value-file`",
+	authenticate: (*Core).byImportedKey,
 }, {
 	name: token.KindService,
 	is: func(_ *directory, _ *fsm.State, v value) bool {
 		return v.bearer.Name != "" && (v.account == "" || v.account == v.bearer.Account())
 	},
-	authenticate: func(s *Service, ctx context.Context, v value, _ jwtUse) (Identity, error) {
+	authenticate: func(s *Core, ctx context.Context, v value, _ jwtUse) (Identity, error) {
 		if err := s.CheckTLS(featureAuthentication); err != nil {
 			return Identity{}, &AuthenticationError{Kind: NotTried, Cause: err}
 		}
 		return s.authenticator.byServiceToken(ctx, v.bearer)
 	},
-	find:     (*Service).findServiceToken,
-	notOAuth: "a service token is not revoked here: delete it with DELETE /_security/service/{namespace}/{service}/credential/token/{name}",
 }, {
 	name: token.KindAccess, // also refresh tokens, and the console's sessions
 	is:   func(_ *directory, _ *fsm.State, v value) bool { return v.oauth.ID != "" && v.account == "" },
-	authenticate: func(s *Service, ctx context.Context, v value, _ jwtUse) (Identity, error) {
-		if s.oauth.settings.Enabled {
-			return s.oauth.byAccessToken(ctx, v, isNoSession)
+	authenticate: func(s *Core, ctx context.Context, v value, _ jwtUse) (Identity, error) {
+		if s.tokenService.Enabled {
+			return s.byAccessToken(ctx, v, isNoSession)
 		}
-		who, err := s.oauth.byAccessToken(ctx, v, isLogin)
+		who, err := s.byAccessToken(ctx, v, isLogin)
 		if isRefusal(err) {
 			err = &AuthenticationError{Kind: BadBearer}
 		}
 		return who, err
 	},
-	find: (*Service).findOAuthToken,
 }, {
 	name: token.KindJWT,
 	is:   func(_ *directory, _ *fsm.State, v value) bool { return v.isJWT },
-	authenticate: func(s *Service, ctx context.Context, v value, use jwtUse) (Identity, error) {
+	authenticate: func(s *Core, ctx context.Context, v value, use jwtUse) (Identity, error) {
 		use.account = v.account
 		return s.byJWT(ctx, v.text.Reveal(), use)
 	},
-	find:     (*Service).findJWT,
-	notOAuth: "a platform's JWT cannot be revoked: delete or change the trust that admits it",
 }, unknownKind}
 
 // unknownKind has every other value. Join tokens and enrollment strings are among them, because they authenticate nobody.
 var unknownKind = &kind{
 	is: func(*directory, *fsm.State, value) bool { return true },
-	authenticate: func(*Service, context.Context, value, jwtUse) (Identity, error) {
+	authenticate: func(*Core, context.Context, value, jwtUse) (Identity, error) {
 		return Identity{}, &AuthenticationError{Kind: BadBearer}
 	},
-	find: (*Service).findSingleUse,
 }
 
 // kindOf returns the row that decides about the value in that state.
 func (d *directory) kindOf(state *fsm.State, v value) *kind {
 	return kinds[slices.IndexFunc(kinds, func(k *kind) bool { return k.is(d, state, v) })]
 }
+
+// KindOf returns the kind of a value, valid or not. It returns "" for a value that authenticates nobody.
+func (d *directory) KindOf(state *fsm.State, v value) token.Kind { return d.kindOf(state, v).name }
 
 // isServiceToken reports whether values of the kind are secrets of an account's tokens.
 func (k *kind) isServiceToken() bool {
@@ -112,20 +103,20 @@ func valueOf(text token.Secret, account string) value {
 
 // Spelling returns the first of several spellings of a value that is a token or an imported key, or else
 // the first one. Clients encode and quote secrets, and an imported key may look as if they had.
-func (s *Service) Spelling(ctx context.Context, first token.Secret, others ...token.Secret) (token.Secret, error) {
+func (s *authService) Spelling(ctx context.Context, first token.Secret, others ...token.Secret) (token.Secret, error) {
 	all := slices.CompactFunc(append([]token.Secret{first}, others...), func(a, b token.Secret) bool { return a.Reveal() == b.Reveal() })
 	known := func(state *fsm.State) (bool, error) {
-		i := slices.IndexFunc(all, func(text token.Secret) bool { return s.directory.kindOf(state, valueOf(text, "")) != unknownKind })
+		i := slices.IndexFunc(all, func(text token.Secret) bool { return s.core.directory.kindOf(state, valueOf(text, "")) != unknownKind })
 		first = all[max(i, 0)]
 		return i >= 0, nil
 	}
 	if len(all) == 1 {
 		return first, nil
 	}
-	if ok, _ := known(s.state.Current()); ok {
+	if ok, _ := known(s.core.state.Current()); ok {
 		return first, nil
 	}
-	if err := s.replica.Authenticate(ctx, known); err != nil && !errors.Is(err, errMiss) {
+	if err := s.core.replica.Authenticate(ctx, known); err != nil && !errors.Is(err, errMiss) {
 		return token.Secret{}, err
 	}
 	return first, nil

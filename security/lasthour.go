@@ -19,13 +19,13 @@ type hourRequest struct {
 }
 
 // LastHour counts a service's calls by the minute, at all nodes and their guards. It needs no leader.
-func (s *Service) LastHour(ctx context.Context, who Identity, name string) (service.Hour, error) {
-	if _, err := s.authorizeAccounts(ctx, who, resource.Services.Actions().Get, name); err != nil {
+func (s *protectService) LastHour(ctx context.Context, who Identity, name string) (service.Hour, error) {
+	if _, err := s.core.authorizeAccounts(ctx, who, resource.Services.Actions().Get, name); err != nil {
 		return service.Hour{}, err
 	}
-	all := service.Hour{Until: s.now().UnixMilli()}
+	all := service.Hour{Until: s.core.Now().UnixMilli()}
 	request, _ := json.Marshal(hourRequest{name, all.Until}) // a string and a number cannot fail
-	responses := ask[service.Hour](ctx, s.peers, topicLastHour, request)
+	responses := ask[service.Hour](ctx, s.core.peers, topicLastHour, request)
 	for _, r := range responses.Successful() {
 		calls.AddHour(&all, r.Value)
 	}
@@ -34,11 +34,11 @@ func (s *Service) LastHour(ctx context.Context, who Identity, name string) (serv
 }
 
 // localHour answers topicLastHour.
-func (s *Service) localHour(r hourRequest) service.Hour {
+func (s *protectService) localHour(r hourRequest) service.Hour {
 	hour := s.calls.Hour(r.Service, r.Until)
 	hour.Since = s.started.UnixMilli()
 	return hour
 }
 
 // LocalCalls yields the Count of each Service, Outcome and Reason at this node since its start, for its metrics.
-func (s *Service) LocalCalls() iter.Seq[service.Calls] { return s.calls.Totals() }
+func (s *protectLocal) LocalCalls() iter.Seq[service.Calls] { return s.calls.Totals() }

@@ -26,7 +26,7 @@ const maxLeftTokens = 1000
 // LeftBehind lists what somebody leaves behind, as far as the caller may see it. They need not exist any longer.
 // The name is that of a user, a person or a service account. If it is ambiguous, the error lists the
 // forms oidc:NAME#ID and local:NAME, which never are.
-func (s *Service) LeftBehind(ctx context.Context, who Identity, name string) (remedy.LeftBehind, error) {
+func (s *tokensService) LeftBehind(ctx context.Context, who Identity, name string) (remedy.LeftBehind, error) {
 	q, err := s.searchCreator(ctx, who, name)
 	if err != nil {
 		return remedy.LeftBehind{}, err
@@ -74,7 +74,7 @@ func auditOf(principal string) remedy.Command {
 func (q *creatorSearch) leftTokens(trail trail) []remedy.LeftCredential {
 	left, counts := []remedy.LeftCredential{}, map[bool]int{}
 	var enrolled []remedy.LeftCredential
-	for t := range q.visible.tokens(q.state, "") {
+	for t := range visibleTokens(q.visible, q.state, "") {
 		r := recipientsOf(&t, q.now)
 		through, found := trail.reaches(fsm.Creator{Principal: r.current}, fsm.Creator{Principal: r.previous})
 		if !found || !canWork(q.state, &t, q.now) {

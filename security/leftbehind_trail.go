@@ -51,7 +51,7 @@ func (q *creatorSearch) trail() trail {
 			}
 		}
 	}
-	for t := range q.visible.tokens(q.state, "") {
+	for t := range visibleTokens(q.visible, q.state, "") {
 		holders := holdersOf(&t)
 		link(holders[:], "service token", t.Account+"/"+t.Name, t.Account)
 	}

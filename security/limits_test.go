@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
+	"jeton/internal/resource"
 	"jeton/internal/testing/testissuer"
 	"jeton/security/trust"
 )
@@ -28,7 +29,7 @@ func TestConcurrentRequestsCannotExceedTheLimitOfIssuers(t *testing.T) {
 	settings := trust.Issuer{Preset: trust.GitHub, JWKS: testissuer.Offline("", "ES256").JWKS()}
 	rehearsal := n.rehearse(elastic)
 	for i, name := range []string{"a", "a", "b"} {
-		if v, _ := rehearsal.PutIssuer(name, settings); (v.Err == nil) != (name == "a") {
+		if v := rehearsal.Put(t.Context(), resource.Issuers, resource.Name{name}, &settings); (v.Err == nil) != (name == "a") {
 			t.Errorf("rehearsed change %d: %v", i, v.Err)
 		}
 	}

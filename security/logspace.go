@@ -33,18 +33,17 @@ const (
 // logSpace refuses the changes that can wait, so that the log has room for the others. It lists what it refuses:
 // refusing a new kind of login or revocation by mistake would do more harm than admitting a new kind of record.
 type logSpace struct {
-	disk      *diskspace.Reserve
-	overdue   func() bool // see Config.SnapshotOverdue
-	state     *fsm.Machine
-	peers     Peers
-	directory *directory
+	disk    *diskspace.Reserve
+	overdue func() bool // see Config.SnapshotOverdue
+	state   *fsm.Machine
+	peers   Peers
 
 	inFlight *semaphore.Weighted
-	teams    sync.Map // name of a budget → *semaphore.Weighted; see takeTurn
+	teams    sync.Map // name of a budget → *semaphore.Weighted; see TakeTurn
 }
 
-func newLogSpace(c Config, d *directory) *logSpace {
-	return &logSpace{disk: c.Disk, overdue: c.SnapshotOverdue, state: c.State, peers: c.Peers, directory: d, inFlight: semaphore.NewWeighted(maxInFlight)}
+func newLogSpace(c Config) *logSpace {
+	return &logSpace{disk: c.Disk, overdue: c.SnapshotOverdue, state: c.State, peers: c.Peers, inFlight: semaphore.NewWeighted(maxInFlight)}
 }
 
 // isLarge reports whether the command is a team's change that can wait, and whose entry is large.
@@ -75,15 +74,15 @@ func endsAccess(state *fsm.State, c fsm.Command) bool {
 	return false
 }
 
-// takeTurn makes a team's large record wait for the team's other large records at this node. Judging such a record
+// TakeTurn makes a team's large record wait for the team's other large records at this node. Judging such a record
 // takes a core for a while, so concurrent edits would delay everybody's checks, and would fill maxInFlight.
-func (l *logSpace) takeTurn(ctx context.Context, owner string, settings resource.Settings) (done func(), err error) {
+func (s *Core) TakeTurn(ctx context.Context, owner string, settings resource.Settings) (done func(), err error) {
 	text, err := json.Marshal(settings)
 	if err != nil || len(text) <= largeEntry {
 		return func() {}, err
 	}
-	name := l.directory.budgets(l.state.Current()).Of(owner).Name
-	team, _ := l.teams.LoadOrStore(name, semaphore.NewWeighted(maxInFlightOfTeam))
+	name := s.budgetOf(s.state.Current(), owner)
+	team, _ := s.proposer.space.teams.LoadOrStore(name, semaphore.NewWeighted(maxInFlightOfTeam))
 	return acquire(ctx, team.(*semaphore.Weighted), min(len(text), maxInFlightOfTeam))
 }
 

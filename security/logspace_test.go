@@ -39,12 +39,12 @@ func TestAnOverdueSnapshotRefusesOnlyStatisticsAndLargeEntries(t *testing.T) {
 }
 
 func TestATeamsLargeEntriesWaitOnlyForItsOwn(t *testing.T) {
-	space := oneNode(t).proposer.space
+	n := oneNode(t)
 	synctest.Test(t, func(t *testing.T) {
 		propose := func(owner string) (done func(), err error) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			return space.takeTurn(ctx, owner, &service.Service{Public: []string{strings.Repeat("/x", fsm.MaxEntry/4)}})
+			return n.TakeTurn(ctx, owner, &service.Service{Public: []string{strings.Repeat("/x", fsm.MaxEntry/4)}})
 		}
 		done, err := propose("greedy/one")
 		if err != nil {

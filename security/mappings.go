@@ -1,10 +1,12 @@
 package security
 
 import (
+	"iter"
 	"slices"
 	"sync/atomic"
 
 	"jeton/fsm"
+	"jeton/internal/person"
 	"jeton/internal/resource"
 	"jeton/internal/rolemapping"
 	"jeton/security/internal/stored"
@@ -64,4 +66,20 @@ func (c *mappingCache) of(state *fsm.State) *parsedMappings {
 	}
 	c.last.Store(next)
 	return next
+}
+
+// RolesFor returns the roles that the mappings give for these claims.
+func (d *directory) RolesFor(state *fsm.State, claims *person.Claims) []string {
+	return d.mappings.of(state).judge(claims, claims.Session()).roles
+}
+
+// MappedRoles yields the name and the roles of each mapping, in the order of the names.
+func (d *directory) MappedRoles(state *fsm.State) iter.Seq2[string, []string] {
+	return func(yield func(string, []string) bool) {
+		for _, m := range d.mappings.of(state).list {
+			if !yield(m.record.Name, m.roles) {
+				return
+			}
+		}
+	}
 }

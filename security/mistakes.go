@@ -15,7 +15,7 @@ func refuseNewMistakes[S resource.Settings](c *change, previous resource.Setting
 		return nil
 	}
 	if known, there := previous.(S); there {
-		if mistakes = newIn(mistakes, mistakesOf(known)); len(mistakes) == 0 || c.reduces(known) {
+		if mistakes = newIn(mistakes, mistakesOf(known)); len(mistakes) == 0 || reduces(c.kind, c.settings, known) {
 			return nil
 		}
 	}

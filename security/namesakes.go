@@ -17,31 +17,24 @@ import (
 // A node's files can have the name of a replicated token, user or role, because the offline tools cannot see the
 // cluster. The entry in the file then outlives every change of the replicated record.
 
-// NameInFileError refuses to create a token, user or role whose name is in the answering node's files.
-type NameInFileError struct{ Name, File, Node, Remedy string }
-
-func (e *NameInFileError) Error() string {
-	return fmt.Sprintf("[%s] is already in the file %s on %s, and nothing was changed: choose a different name, or first %s there", e.Name, e.File, e.Node, e.Remedy)
-}
-
 // checkNewUser refuses to create a user that this node's file has. An existing user can still be changed.
-func (s *Service) checkNewUser(ctx context.Context, name string) error {
-	if _, inFile := s.directory.fileUser(name); !inFile {
+func (s *usersService) checkNewUser(ctx context.Context, name string) error {
+	if _, inFile := s.core.directory.fileUser(name); !inFile {
 		return nil
 	}
-	state, err := s.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return err
 	}
 	if _, exists := state.User(name); exists {
 		return nil
 	}
-	return &NameInFileError{name, filecompare.Users, s.peers.Self().Name, removal(filecompare.Users, name)}
+	return &NameInFileError{name, filecompare.Users, s.core.peers.Self().Name, removal(filecompare.Users, name)}
 }
 
 // checkNewRole is checkNewUser for a role. fresh returns the state in which it may exist.
-func (s *Service) checkNewRole(ctx context.Context, name string, fresh func(context.Context) (*fsm.State, error)) error {
-	if _, inFile := s.directory.fileRoles.Current().Lookup(name); !inFile {
+func checkNewRole(ctx context.Context, core *Core, name string, fresh func(context.Context) (*fsm.State, error)) error {
+	if _, inFile := core.directory.FileRoles().Lookup(name); !inFile {
 		return nil
 	}
 	state, err := fresh(ctx)
@@ -51,7 +44,7 @@ func (s *Service) checkNewRole(ctx context.Context, name string, fresh func(cont
 	if _, exists := state.Role(name); exists {
 		return nil
 	}
-	return &NameInFileError{name, filecompare.Roles, s.peers.Self().Name, removal(filecompare.Roles, name)}
+	return &NameInFileError{name, filecompare.Roles, core.peers.Self().Name, removal(filecompare.Roles, name)}
 }
 
 // removal says how to take a user or a role out of its file.
@@ -67,7 +60,7 @@ const maxNamesakes = 5
 
 // reportNamesakes follows a request that takes access away from users or roles. It reports the nodes whose file has
 // one of the names, or may have. The node asks, and not its caller, whose own credential may be invalid by now.
-func (s *Service) reportNamesakes(ctx context.Context, file string, names ...string) {
+func (s *usersService) reportNamesakes(ctx context.Context, file string, names ...string) {
 	report := reportOf(ctx)
 	if report == nil || len(names) == 0 {
 		return
@@ -76,7 +69,7 @@ func (s *Service) reportNamesakes(ctx context.Context, file string, names ...str
 	if c, revoked := report.Confirmation(); revoked && c.Confirmed < c.Members {
 		timeout = unreachableTimeout
 	}
-	responses := fanout.Ask[filecompare.Digests](ctx, s.peers.Ask, timeout, filecompare.Topic, []byte(rand.Text()))
+	responses := fanout.Ask[filecompare.Digests](ctx, s.core.peers.Ask, timeout, filecompare.Topic, []byte(rand.Text()))
 	var sentences []string
 	for _, name := range names {
 		var nodes []string
@@ -94,22 +87,12 @@ func (s *Service) reportNamesakes(ctx context.Context, file string, names ...str
 		sentences = append(sentences, fmt.Sprintf("%s did not answer, and may have the same name in the file %s: repeat this when all nodes answer",
 			strings.Join(slices.Sorted(slices.Values(missing)), ", "), file))
 	}
-	report.mu.Lock()
-	defer report.mu.Unlock()
-	report.namesakes = strings.Join(sentences, ". ")
+	report.SetNamesakes(strings.Join(sentences, ". "))
 }
 
 // reportFileUser is reportNamesakes for a user. No file can have a reserved one.
-func (s *Service) reportFileUser(ctx context.Context, name string) {
+func (s *usersService) reportFileUser(ctx context.Context, name string) {
 	if _, reserved := account.LookupReservedUser(name); !reserved {
 		s.reportNamesakes(ctx, filecompare.Users, name)
 	}
-}
-
-// Namesakes says where a user or role that the request has changed may still work, because of a node's files. It is
-// "" if there is no such node.
-func (r *Report) Namesakes() string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.namesakes
 }

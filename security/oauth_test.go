@@ -109,7 +109,7 @@ func expectNoGrant[E error](n *node, who Identity, r TokenRequest, want E) {
 // issueTo returns an access token that was created with the caller's secret.
 func (n *node) issueTo(who Identity) (authorization string) {
 	n.world.T.Helper()
-	i, err := n.oauth.issue(n.world.T.Context(), n.AsNode(), clientOf(who), who, false)
+	i, err := n.issue(n.world.T.Context(), n.AsNode(), clientOf(who), who, false)
 	if err != nil {
 		n.world.T.Fatal(err)
 	}
@@ -358,7 +358,7 @@ func TestTheTokenServiceWorksOnlyWhereItIsEnabled(t *testing.T) {
 	n := tokenNode(t)
 	client := n.native(asker)
 	access := accessOf(n.grant(client, clientCredentials()))
-	n.oauth.settings.Enabled = false
+	n.tokenService.Enabled = false
 	if _, err := n.CreateOAuthToken(t.Context(), client, TokenRequest{}); !errors.Is(err, ErrTokensDisabled) {
 		t.Errorf("create: %v", err)
 	}
@@ -371,7 +371,7 @@ func TestTheTokenServiceWorksOnlyWhereItIsEnabled(t *testing.T) {
 func TestTheCallerIsAuthorizedBeforeAnythingElse(t *testing.T) {
 	n := tokenNode(t)
 	stranger := n.native(owner)
-	n.oauth.settings.Enabled = false
+	n.tokenService.Enabled = false
 	for action, r := range map[string]TokenRequest{
 		"cluster:admin/xpack/security/token/create":  {},
 		"cluster:admin/xpack/security/token/refresh": refreshGrant("x"),
@@ -387,7 +387,7 @@ func TestTheCallerIsAuthorizedBeforeAnythingElse(t *testing.T) {
 func TestTheNumberOfTokensPerOwnerIsLimited(t *testing.T) {
 	n := tokenNode(t)
 	client := n.native(asker)
-	n.oauth.limit = 3
+	n.tokenService.Limit = 3
 	last := n.grant(client, passwordGrant(owner))
 	n.grant(client, passwordGrant(owner))
 	n.grant(client, passwordGrant(owner))
@@ -399,7 +399,7 @@ func TestTheNumberOfTokensPerOwnerIsLimited(t *testing.T) {
 	n.Log.ExpectTrips(0, 3)              // one to learn of the refresh token, and one for each refusal
 	n.grant(client, clientCredentials()) // of another owner
 
-	n.oauth.limit = 4
+	n.tokenService.Limit = 4
 	next := n.grant(client, refreshGrant(last.RefreshToken))
 	if again := n.grant(client, refreshGrant(last.RefreshToken)); again.AccessToken != next.AccessToken {
 		t.Error("a pair that is there needs no room")
@@ -409,7 +409,7 @@ func TestTheNumberOfTokensPerOwnerIsLimited(t *testing.T) {
 func TestALaggingNodeDoesNotCountPurgedTokens(t *testing.T) {
 	nodes := tokenNodes(t, 2)
 	here, there := nodes[0], nodes[1]
-	there.oauth.limit = 1
+	there.tokenService.Limit = 1
 	i := here.grant(here.native(asker), clientCredentials())
 	client := there.native(asker)
 	here.world.Later(accessLife)

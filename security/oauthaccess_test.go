@@ -102,7 +102,7 @@ func TestATokenEndsWithItsOwnerAndItsSecret(t *testing.T) {
 	}
 	fileToken := func(n *node) Identity {
 		n.write(fileLine(n.world, "token1", "the secret of the file"))
-		n.eventually(func() bool { return n.files.Current().Names(fleet) != nil })
+		n.eventually(func() bool { return n.tokenFile.Current().Names(fleet) != nil })
 		return n.expectAccepted(bearer(fleet, "token1", "the secret of the file"))
 	}
 	fileUser := func(n *node) Identity {
@@ -174,12 +174,15 @@ func TestATokenEndsWithItsOwnerAndItsSecret(t *testing.T) {
 
 		{"a file token is removed", fileToken, func(n *node) {
 			n.write()
-			n.eventually(func() bool { return n.files.Current().Names(fleet) == nil })
+			n.eventually(func() bool { return n.tokenFile.Current().Names(fleet) == nil })
 		}, false},
 		{"a file token gets another secret", fileToken, func(n *node) {
-			before, _ := n.files.Current().Lookup(fleet, "token1")
+			before, _ := n.tokenFile.Current().Lookup(fleet, "token1")
 			n.write(fileLine(n.world, "token1", "another secret of the file"))
-			n.eventually(func() bool { now, _ := n.files.Current().Lookup(fleet, "token1"); return now.Text() != before.Text() })
+			n.eventually(func() bool {
+				now, _ := n.tokenFile.Current().Lookup(fleet, "token1")
+				return now.Text() != before.Text()
+			})
 		}, false},
 		{"nothing happens to a file token", fileToken, func(*node) {}, true},
 		{"a file user is removed", fileUser, func(n *node) {

@@ -30,23 +30,23 @@ type Invalidated struct {
 // InvalidateOAuthTokens invalidates one token, or all valid tokens of a user, a realm, or
 // both, including those that the user created while running as another user. The two
 // tokens of a pair are invalidated and counted separately.
-func (s *Service) InvalidateOAuthTokens(ctx context.Context, who Identity, i Invalidation) (Invalidated, error) {
-	perm, err := s.AuthorizeChange(ctx, who, account.ActionInvalidateToken)
+func (o *oauthServer) InvalidateOAuthTokens(ctx context.Context, who Identity, i Invalidation) (Invalidated, error) {
+	perm, err := o.core.AuthorizeChange(ctx, who, account.ActionInvalidateToken)
 	if err != nil {
 		return Invalidated{}, err
 	}
-	return s.oauth.invalidate(ctx, perm, i)
+	return o.invalidate(ctx, perm, i)
 }
 
 func (o *oauthServer) invalidate(ctx context.Context, perm Permission, i Invalidation) (Invalidated, error) {
-	if !o.settings.Enabled {
+	if !o.core.tokenService.Enabled {
 		return Invalidated{}, ErrTokensDisabled
 	}
 	if err := checkInvalidation(i); err != nil {
 		return Invalidated{}, err
 	}
 	// A token that another node has just created must be found.
-	if _, err := o.replica.Fresh(ctx); err != nil {
+	if _, err := o.core.replica.Fresh(ctx); err != nil {
 		return Invalidated{}, err
 	}
 	switch {
@@ -102,7 +102,7 @@ func (o *oauthServer) invalidateOne(ctx context.Context, perm Permission, secret
 // unknownToken is the result for a token that does not exist.
 func (o *oauthServer) unknownToken(ctx context.Context, perm Permission) (Invalidated, error) {
 	err := perm.ConfirmUnknown(ctx) // after a restore, the guards of the lost cluster may know the token
-	if o.state.Current().OAuthSince() == 0 {
+	if o.core.state.Current().OAuthSince() == 0 {
 		return Invalidated{}, cmp.Or(err, ErrNothingToInvalidate)
 	}
 	return Invalidated{Unknown: true}, err

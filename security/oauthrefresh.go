@@ -23,10 +23,10 @@ func (o *oauthServer) grantRefresh(ctx context.Context, perm Permission, r Token
 	if !ok || presented.Kind != token.RefreshToken {
 		return IssuedToken{}, &GrantError{invalidGrant, oauthledger.NotRefreshed}
 	}
-	ctx, cancel := o.replica.WhileConfirmed(ctx)
+	ctx, cancel := o.core.replica.WhileConfirmed(ctx)
 	defer cancel()
 	// Another node may have just created the token, and a third one deleted its owner.
-	state, err := o.replica.Fresh(ctx)
+	state, err := o.core.replica.Fresh(ctx)
 	if err != nil {
 		return IssuedToken{}, err
 	}
@@ -34,31 +34,31 @@ func (o *oauthServer) grantRefresh(ctx context.Context, perm Permission, r Token
 	if !ok || !sameHash(old.Refresh, *r.RefreshToken) {
 		return IssuedToken{}, refusedGrant(o.ledger.UnknownRefresh(presented))
 	}
-	owner, ok := o.directory.identityOf(state, old.Owner)
+	owner, ok := o.core.directory.identityOf(state, old.Owner)
 	if ok {
-		old, ok = o.directory.bound(state, old)
+		old, ok = o.core.directory.bound(state, old)
 	}
 	if !ok {
 		return IssuedToken{}, &GrantError{invalidGrant, oauthledger.NotRefreshed}
 	}
-	narrow, err := o.narrowByText(ctx, o.directory.narrowed(state, owner, old.Roles), r.Scope)
+	narrow, err := o.narrowByText(ctx, o.core.directory.narrowed(state, owner, old.Roles), r.Scope)
 	if err != nil {
 		return IssuedToken{}, err
 	}
 	client := clientOf(perm.Caller())
 	// The limit is the reason only if nothing else refuses the refresh.
-	if old.Refreshed == 0 && old.RefreshInvalidatedBy == "" && old.Client == client && old.Until > o.now().UnixMilli() {
+	if old.Refreshed == 0 && old.RefreshInvalidatedBy == "" && old.Client == client && old.Until > o.core.Now().UnixMilli() {
 		if err := o.checkOwner(ctx, old.Owner, narrow); err != nil {
 			return IssuedToken{}, err
 		}
 	}
-	pair, life, err := o.ledger.Refresh(ctx, perm, client, old, narrow.limit, *r.RefreshToken)
+	pair, life, err := o.ledger.Refresh(ctx, perm, client, old, narrow.RoleLimit(), *r.RefreshToken)
 	if err != nil {
 		return IssuedToken{}, refusedGrant(err)
 	}
 	// A repeated request gets the first one's pair, whose scope may differ.
-	if record, ok := o.state.Current().OAuthToken(pair.ID); ok {
-		narrow = o.directory.narrowed(state, owner, record.Roles)
+	if record, ok := o.core.state.Current().OAuthToken(pair.ID); ok {
+		narrow = o.core.directory.narrowed(state, owner, record.Roles)
 	}
 	return issued(pair, narrow, life), nil
 }

@@ -41,7 +41,7 @@ func (n *node) refreshLikeAnOlderRelease(_ Identity, r TokenRequest) IssuedToken
 	}
 	n.propose(&fsm.RefreshOAuthToken{
 		ID: old.ID, Refresh: old.Refresh, Client: old.Client, Now: n.world.Now.UnixMilli() - 1,
-		New: n.oauth.ledger.RecordOf(pair, old.Owner, old.Client, n.oauth.settings.Timeout), Sealed: fsm.Sensitive(sealed),
+		New: n.ledger.RecordOf(pair, old.Owner, old.Client, n.tokenService.Timeout), Sealed: fsm.Sensitive(sealed),
 	})
 	return issued(pair, Identity{}, accessLife)
 }

@@ -13,12 +13,12 @@ import (
 
 // listOutages asks the members which services may run on their outage time. reachable says whether all of them
 // have just answered.
-func (s *Service) listOutages(ctx context.Context, visible visible, reachable bool) (outages []service.Outage, nodes []string) {
-	state := s.state.Current()
+func (s *protectService) listOutages(ctx context.Context, visible visible, reachable bool) (outages []service.Outage, nodes []string) {
+	state := s.core.state.Current()
 	if !state.Outages().InUse() {
 		return nil, nil
 	}
-	exposures, _ := s.proposer.exposures(ctx, state, state.LastRevocation(), reachable)
+	exposures, _ := s.exposures(ctx, state, state.LastRevocation(), reachable)
 	for _, e := range exposures {
 		if e.Guard || e.Service == outage.Others || !visible.has(e.Service) {
 			continue
@@ -33,12 +33,14 @@ func (s *Service) listOutages(ctx context.Context, visible visible, reachable bo
 }
 
 // LocalOutages is the Outages of ListGuards as this node knows them without asking. It is for its metrics.
-func (s *Service) LocalOutages() []service.Outage {
-	state := s.state.Current()
-	return s.outagesIn(state, visible{all: true}, outage.Vanished(state, s.now()))
+func (s *protectLocal) LocalOutages() []service.Outage { return s.localOutages() }
+
+func (s *protectService) localOutages() []service.Outage {
+	state := s.core.state.Current()
+	return s.outagesIn(state, visible{all: true}, outage.Vanished(state, s.core.Now()))
 }
 
-func (s *Service) outagesIn(state *fsm.State, visible visible, exposures []outage.Exposure) (list []service.Outage) {
+func (s *protectService) outagesIn(state *fsm.State, visible visible, exposures []outage.Exposure) (list []service.Outage) {
 	nodes, guards := outage.Pending{}, outage.Pending{}
 	lost, _ := state.Outages().Service(outage.Others)
 	for _, e := range exposures {
@@ -49,10 +51,10 @@ func (s *Service) outagesIn(state *fsm.State, visible visible, exposures []outag
 			nodes.Add(e.Service, e.Until)
 		}
 	}
-	permit, quorum := s.replica.Permit(), clustersettings.AuthOf(state).Consistency == clustersettings.Quorum
+	permit, quorum := s.core.replica.Permit(), clustersettings.AuthOf(state).Consistency == clustersettings.Quorum
 	for row := range state.Outages().Services() {
 		if left := s.outages.Left(permit, state, row.Name); left > 0 && !permit.Lease && !quorum {
-			nodes.Add(row.Name, s.now().Add(left).UnixMilli())
+			nodes.Add(row.Name, s.core.Now().Add(left).UnixMilli())
 		}
 		o := service.Outage{Service: row.Name, Length: row.Outage, NodeUntil: nodes[row.Name], GuardUntil: guards[row.Name], NoEffect: quorum}
 		if delete(guards, row.Name); max(o.Length, o.NodeUntil, o.GuardUntil) > 0 && visible.has(row.Name) {

@@ -16,10 +16,10 @@ import (
 
 // KeepOutages lets this node honour the outage times of services until ctx ends. It is for the program that
 // runs the node, which calls StopOutages before an orderly stop.
-func (s *Service) KeepOutages(ctx context.Context) { s.outages.Run(ctx) }
+func (s *protectLocal) KeepOutages(ctx context.Context) { s.outages.Run(ctx) }
 
 // StopOutages ends KeepOutages, and records that revocations need not warn about this node while it is down.
-func (s *Service) StopOutages(ctx context.Context) error { return s.outages.Stop(ctx) }
+func (s *protectLocal) StopOutages(ctx context.Context) error { return s.outages.Stop(ctx) }
 
 // leaving is the request of topicLeaving.
 type leaving struct {
@@ -29,11 +29,11 @@ type leaving struct {
 
 // Removing runs the removal of a member, and first tells it to decide nothing more without a lease. Revocations
 // then need not warn about it once it is gone. They do if it has not heard of this.
-func (s *Service) Removing(ctx context.Context, id string, remove func() error) error {
+func (s *protectLocal) Removing(ctx context.Context, id string, remove func() error) error {
 	tell := func(pause time.Duration) {
-		if s.state.Current().Outages().InUse() {
+		if s.core.state.Current().Outages().InUse() {
 			body, _ := json.Marshal(leaving{id, pause}) // a string and a number cannot fail
-			ask[fanout.Raw](context.WithoutCancel(ctx), s.peers, topicLeaving, body)
+			ask[fanout.Raw](context.WithoutCancel(ctx), s.core.peers, topicLeaving, body)
 		}
 	}
 	tell(time.Minute)
@@ -45,13 +45,13 @@ func (s *Service) Removing(ctx context.Context, id string, remove func() error) 
 }
 
 // prepareToLeave answers topicLeaving.
-func (s *Service) prepareToLeave(ctx context.Context, body []byte) ([]byte, error) {
+func (s *protectService) prepareToLeave(ctx context.Context, body []byte) ([]byte, error) {
 	var r leaving
-	if err := json.Unmarshal(body, &r); err != nil || r.Node != s.peers.Self().ID {
+	if err := json.Unmarshal(body, &r); err != nil || r.Node != s.core.peers.Self().ID {
 		return nil, err
 	}
 	// Without a majority nobody is removed, and the node could not write the row that ends its pause.
-	if _, err := s.replica.CatchUp(ctx); err != nil && r.Pause > 0 {
+	if _, err := s.core.replica.CatchUp(ctx); err != nil && r.Pause > 0 {
 		return nil, err
 	}
 	return nil, s.outages.Pause(ctx, r.Pause)
@@ -59,9 +59,9 @@ func (s *Service) prepareToLeave(ctx context.Context, body []byte) ([]byte, erro
 
 // checkMember implements outage.Config.CheckMember. A node can resume under an id that its repair then retires. A
 // new row would replace the one that the repair has marked as stopped, and make revocations warn for the outage time.
-func (s *Service) checkMember(ctx context.Context) error {
-	state, err := s.Fresh(ctx)
-	if err == nil && state.Removed(s.peers.Self().ID) {
+func (s *protectService) checkMember(ctx context.Context) error {
+	state, err := s.core.Fresh(ctx)
+	if err == nil && state.Removed(s.core.peers.Self().ID) {
 		return &NotReadyError{Reason: "this node is no longer a member of the cluster; ask another node"}
 	}
 	return err
@@ -69,8 +69,8 @@ func (s *Service) checkMember(ctx context.Context) error {
 
 // withOutage lets the request of the context be admitted without a lease, for as long as the service has
 // chosen. floor is the index of the last revocation that the guard who asks has learned of.
-func (s *Service) withOutage(ctx context.Context, service string, floor uint64) context.Context {
-	if _, chosen := s.state.Current().Outages().Service(service); !chosen {
+func (s *protectService) withOutage(ctx context.Context, service string, floor uint64) context.Context {
+	if _, chosen := s.core.state.Current().Outages().Service(service); !chosen {
 		return ctx
 	}
 	return replica.WithOutage(ctx, func(permit freshness.Permit, state *fsm.State) bool {
@@ -84,7 +84,7 @@ func refusalInOutage(err error, observed bool) error {
 	refusal, decided := errors.AsType[*AuthenticationError](err)
 	switch {
 	case observed && !decided:
-		return &AuthenticationError{Kind: BadBearer, cause: causeOf(err)}
+		return (&AuthenticationError{Kind: BadBearer}).Because(causeOf(err))
 	case observed || !decided || refusal.Kind == MissingCredentials || refusal.Kind == TokenExpired || refusal.Kind == BadJWT:
 		return err
 	}
@@ -93,32 +93,41 @@ func refusalInOutage(err error, observed bool) error {
 
 // mayCarry reports whether a guard may keep a caller for outages in a new session. The guard tells the service
 // the roles that it has learned, so they must be the same.
-func (s *Service) mayCarry(state *fsm.State, name string, admitted *admission) bool {
-	p := s.directory.policies.named(state, name)
+func (s *protectService) mayCarry(state *fsm.State, name string, admitted *admission) bool {
+	p := s.policies.named(state, name)
 	if admitted == nil || p == nil || p.record.Outage == 0 {
 		return false
 	}
-	who, err := s.directory.identify(&admitted.basis, state)
-	return err == nil && who.ServiceAccount && who.validAt(p) && slices.Equal(admitted.Roles, who.existingRoles())
+	who, err := s.core.directory.identify(&admitted.basis, state)
+	return err == nil && who.ServiceAccount && p.takesTokenOf(who) && slices.Equal(admitted.Roles, who.existingRoles())
 }
 
 // stateForSession returns the state from which a guard gets its terms. Unless it is fresh, the node can
 // open no session, but still answers the guard's checks.
-func (s *Service) stateForSession(ctx context.Context, name string, floor uint64) (state *fsm.State, fresh bool, err error) {
-	current := s.state.Current()
+func (s *protectService) stateForSession(ctx context.Context, name string, floor uint64) (state *fsm.State, fresh bool, err error) {
+	current := s.core.state.Current()
 	if _, chosen := current.Outages().Service(name); !chosen && clustersettings.AuthOf(current).Consistency != clustersettings.Available {
-		state, err = s.Fresh(ctx)
+		state, err = s.core.Fresh(ctx)
 		return state, true, err
 	}
-	caughtUp, err := s.replica.CatchUp(ctx)
+	caughtUp, err := s.core.replica.CatchUp(ctx)
 	if err == nil {
 		return caughtUp.State, true, nil
 	}
-	if s.replica.AcceptsFor(s.withOutage(ctx, name, floor), func(stale *fsm.State) (bool, error) {
+	if s.core.replica.AcceptsFor(s.withOutage(ctx, name, floor), func(stale *fsm.State) (bool, error) {
 		state = stale
-		return s.directory.policies.named(stale, name) != nil, nil
+		return s.policies.named(stale, name) != nil, nil
 	}) {
 		return state, false, nil
 	}
 	return nil, false, err
+}
+
+// confirmedState returns a state that needs no outage time, or nil if this node cannot get one.
+func (s *protectService) confirmedState(ctx context.Context) (confirmed *fsm.State) {
+	_ = s.core.replica.Decide(ctx, func(state *fsm.State) (bool, error) { // after an error, this has not been called
+		confirmed = state
+		return true, nil
+	})
+	return confirmed
 }

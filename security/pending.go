@@ -6,9 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
-	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
 	"jeton/internal/fanout"
@@ -18,8 +16,6 @@ import (
 )
 
 const (
-	// unreachableTimeout replaces AskTimeout when a member has already failed to confirm the revocation.
-	unreachableTimeout = 300 * time.Millisecond
 	// maxExamined bounds the services whose rules one revocation reads. It warns about further ones.
 	maxExamined = 100
 	// maxCompared bounds how often it compares one of its accounts with a value in those rules.
@@ -100,30 +96,34 @@ func onlyDescribes(before *fsm.State, c fsm.Command) bool {
 	return false
 }
 
-// warnAbout adds to the request's report where a revocation at an index may not hold yet. confirmation is zero
-// if there was nothing to revoke.
-func (p *proposer) warnAbout(ctx context.Context, perm Permission, what revoked, index uint64, confirmation peer.Confirmation) error {
-	report, allConfirmed := reportOf(ctx), confirmation.Confirmed == confirmation.Members
-	if report == nil {
-		return nil
+// scopeOf returns what a revocation can have taken away. The state has the revocation.
+func scopeOf(state *fsm.State, r Revocation) revoked {
+	switch {
+	case r.Command != nil:
+		what := revokedBy(state, r.Command, r.Code)
+		what.nothing = what.nothing || (r.Code == fsm.Replaced && onlyDescribes(r.Before, r.Command))
+		return what
+	case r.Scope.All:
+		return revoked{}
 	}
-	state, err := p.state.At(ctx, index)
-	if err != nil {
-		return ErrOutcomeUnknown
-	}
-	auth := clustersettings.AuthOf(state)
-	available := auth.Consistency == clustersettings.Available
+	return revoked{r.Scope.Accounts, r.Scope.Services, len(r.Scope.Accounts)+len(r.Scope.Services) == 0}
+}
+
+// WarnAbout implements Protection.
+func (s *protectLocal) WarnAbout(ctx context.Context, state *fsm.State, r Revocation, viewer Identity) {
+	report, what, mode := reportOf(ctx), scopeOf(state, r), clustersettings.AuthOf(state)
+	available := mode.Consistency == clustersettings.Available
 	var exposures []outage.Exposure
 	allAnswered := true
-	if !what.nothing && state.Outages().InUse() || available && confirmation.Members == 0 {
-		exposures, allAnswered = p.exposures(ctx, state, index, allConfirmed)
+	if (!what.nothing && state.Outages().InUse()) || (available && r.Confirmation.Members == 0) {
+		exposures, allAnswered = s.exposures(ctx, state, r.Index, r.Confirmation.Confirmed == r.Confirmation.Members)
 	}
-	if available && (!allConfirmed || !allAnswered) {
-		report.mayStillAdmit(outage.Others, p.directory.now().Add(auth.MaxAge).UnixMilli())
+	if available && !allAnswered {
+		report.mayStillAdmit(outage.Others, s.core.Now().Add(mode.MaxAge).UnixMilli())
 	}
 	get, examined := resource.Services.Actions().Get, map[string]mention{}
 	comparisons := maxCompared
-	sees, oldest := perm.viewer().visibleFor(get), map[string]uint64{}
+	sees, oldest := viewer.visibleFor(get), map[string]uint64{}
 	for _, e := range exposures {
 		if index, known := oldest[e.Service]; !known || e.Index < index {
 			oldest[e.Service] = e.Index
@@ -132,7 +132,7 @@ func (p *proposer) warnAbout(ctx context.Context, perm Permission, what revoked,
 	for _, e := range exposures {
 		m, known := examined[e.Service]
 		if !known && len(examined) < maxExamined && what.accounts != nil {
-			m = p.directory.mentions(state, e.Service, what.accounts, oldest[e.Service], &comparisons)
+			m = s.mentions(state, e.Service, what.accounts, oldest[e.Service], &comparisons)
 			examined[e.Service] = m
 		}
 		switch {
@@ -143,7 +143,6 @@ func (p *proposer) warnAbout(ctx context.Context, perm Permission, what revoked,
 			report.mayStillAdmit(outage.Others, e.Until)
 		}
 	}
-	return nil
 }
 
 // spares reports whether the revocation cannot concern an exposure. m is about its accounts.
@@ -163,21 +162,21 @@ func covers(names []string, name string) bool {
 }
 
 // exposures asks the members which guards may lack the revocation at an index. The state has that index.
-func (p *proposer) exposures(ctx context.Context, state *fsm.State, index uint64, allReachable bool) (_ []outage.Exposure, allAnswered bool) {
+func (s *protectService) exposures(ctx context.Context, state *fsm.State, index uint64, allReachable bool) (_ []outage.Exposure, allAnswered bool) {
 	timeout := AskTimeout
 	if !allReachable {
 		timeout = unreachableTimeout
 	}
-	responses := fanout.Ask[[]string](ctx, p.peers.Ask, timeout, topicUninformed, strconv.AppendUint(nil, index, 10))
+	responses := fanout.Ask[[]string](ctx, s.core.peers.Ask, timeout, topicUninformed, strconv.AppendUint(nil, index, 10))
 	answers := outage.Answers{}
 	for _, r := range responses.Successful() {
 		answers[r.ID] = r.Value
 	}
-	return outage.Exposures(state, answers, p.directory.now()), responses.Missing() == nil
+	return outage.Exposures(state, answers, s.core.Now()), responses.Missing() == nil
 }
 
 // uninformedGuards answers topicUninformed.
-func (s *Service) uninformedGuards(ctx context.Context, body []byte) ([]byte, error) {
+func (s *protectService) uninformedGuards(ctx context.Context, body []byte) ([]byte, error) {
 	index, err := strconv.ParseUint(string(body), 10, 64)
 	if err != nil {
 		return nil, err
@@ -187,16 +186,6 @@ func (s *Service) uninformedGuards(ctx context.Context, body []byte) ([]byte, er
 		return nil, err
 	}
 	return json.Marshal(keys)
-}
-
-// warnAboutUnknown implements Permission.ConfirmUnknown.
-func (p *proposer) warnAboutUnknown(ctx context.Context, perm Permission) error {
-	index := p.state.Current().LastRevocation()
-	confirmation, err := p.barrier(ctx, index)
-	if err != nil {
-		return err
-	}
-	return p.warnAbout(ctx, perm, revoked{}, index, confirmation)
 }
 
 // mention says whether the rules of a service can admit an account.
@@ -209,14 +198,14 @@ const (
 )
 
 // mentions judges by all rules and roles that there have been since an index. It counts its comparisons down.
-func (d *directory) mentions(state *fsm.State, service string, accounts []string, since uint64, comparisons *int) mention {
+func (s *protectService) mentions(state *fsm.State, service string, accounts []string, since uint64, comparisons *int) mention {
 	earlier := state.WithdrawnFromService(service, since)
 	if row, exists := state.Outages().Service(service); exists && row.Changed <= since {
 		earlier = fsm.Withdrawal{} // that is certain also below fsm.WithdrawalsLevel
 	}
 	var named []string
 	wanted := earlier.Roles
-	if p := d.policies.named(state, service); p != nil {
+	if p := s.policies.named(state, service); p != nil {
 		for rule := range p.Rules() {
 			if named = append(named, rule.Accounts...); rule.Accounts == nil {
 				wanted = append(wanted, rule.Roles...)

@@ -47,7 +47,7 @@ func resembles(p *fsm.Person, claims *person.Claims) resemblance {
 		return sameIdentifier
 	case !changed && (!atEntra || bothOIDs):
 		return unlike
-	case hasName(p.Names(), claims.Name):
+	case person.HasName(p.Names(), claims.Name):
 		return sameName
 	case bothOIDs && was.Issuer == claims.Issuer:
 		return unlike
@@ -60,7 +60,7 @@ func resembles(p *fsm.Person, claims *person.Claims) resemblance {
 // refuseIfDisabledEarlier refuses somebody who may have been disabled under an earlier issuer or client.
 // A name does not count against somebody who has signed in with it since the disabled person last did, so that a
 // namesake can be let in for good.
-func (s *Service) refuseIfDisabledEarlier(ctx context.Context, state *fsm.State, claims *person.Claims) error {
+func (s *ssoService) refuseIfDisabledEarlier(ctx context.Context, state *fsm.State, claims *person.Claims) error {
 	self, known := state.Person(claims.ID())
 	if known && self.Disabled {
 		return nil // SignIn has the refusal for that
@@ -78,7 +78,7 @@ func (s *Service) refuseIfDisabledEarlier(ctx context.Context, state *fsm.State,
 		switch {
 		case like == sameIdentifier:
 			text += "who had the same sub or oid under an earlier op.issuer or rp.client_id. If they are the same person, this refusal is right. Otherwise it lasts while that record is disabled"
-		case known && self.LastSignIn >= p.LastSignIn && (like != sameName || hasName(self.Names(), claims.Name)):
+		case known && self.LastSignIn >= p.LastSignIn && (like != sameName || person.HasName(self.Names(), claims.Name)):
 			continue
 		case like == sameName:
 			text += "who had the same name, perhaps under an earlier op.issuer or rp.client_id. " +
@@ -88,7 +88,7 @@ func (s *Service) refuseIfDisabledEarlier(ctx context.Context, state *fsm.State,
 			text, command = "the provider sent no claim [email], by which Jeton recognizes people who were disabled under an earlier op.issuer or rp.client_id. "+
 				"Sign in with the scope email, or ask an administrator to set claims.principal", ""
 		}
-		s.audit.refusedSignIn(ctx, claims.Principal(), reason.AccountDisabled, text)
+		s.core.audit.refusedSignIn(ctx, claims.Principal(), reason.AccountDisabled, text)
 		return &SignInError{reason: reason.AccountDisabled, claims: *claims, Command: command, text: text}
 	}
 	return nil
@@ -98,11 +98,11 @@ func isAddress(name string) bool { return strings.Contains(name, "@") }
 
 // DisabledAtEarlierProvider lists the disabled people who last signed in under a different issuer or client from
 // this node's, in the order of their names. An issuer or client that was not recorded counts if anybody's has changed.
-func (s *Service) DisabledAtEarlierProvider(ctx context.Context, who Identity) ([]person.Profile, error) {
-	if err := s.Authorize(ctx, who, account.ActionGetUser); err != nil {
+func (s *ssoService) DisabledAtEarlierProvider(ctx context.Context, who Identity) ([]person.Profile, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionGetUser); err != nil {
 		return nil, err
 	}
-	state, err := s.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +112,7 @@ func (s *Service) DisabledAtEarlierProvider(ctx context.Context, who Identity) (
 	clientChanged := slices.ContainsFunc(all, func(p *fsm.Person) bool { return providerChanged(&p.Claims, "", s.provider.ClientID) })
 	for _, p := range all {
 		if p.Disabled && (changed(p) || anyChanged && p.Claims.Issuer == "" || clientChanged && p.Claims.ClientID == "") {
-			people = append(people, s.directory.lastProfile(state, p, false))
+			people = append(people, s.core.directory.lastProfile(state, p, false))
 		}
 	}
 	slices.SortStableFunc(people, func(a, b person.Profile) int { return strings.Compare(a.Name, b.Name) })

@@ -42,14 +42,14 @@ var errNotAuthorized = errors.New("an operation has proposed a change without au
 
 // AsNode permits the changes that this node makes without a caller. A part of the node calls it once, when it is
 // built, so a search for AsNode lists every such writer.
-func (s *Service) AsNode() Permission { return s.proposer.AsNode() }
+func (s *Core) AsNode() Permission { return s.proposer.AsNode() }
 
 // AsNode implements the exported method of the same name.
 func (p *proposer) AsNode() Permission { return Permission{proposer: p, grantee: toNode} }
 
 // asHolder permits a change of a credential whose secret the caller has shown, which needs no privilege. The command
 // must name that credential, so that it fails once the credential is invalid.
-func (s *Service) asHolder(who Identity) Permission {
+func (s *Core) asHolder(who Identity) Permission {
 	return Permission{proposer: s.proposer, grantee: toHolder, who: who}
 }
 
@@ -112,7 +112,7 @@ func (p Permission) RevokeAll(ctx context.Context, commands []fsm.Command, accou
 	if p.proposer == nil {
 		return nil, errNotAuthorized
 	}
-	return p.proposer.revokeAll(ctx, p, commands, revoked{accounts: accounts})
+	return p.proposer.revokeAll(ctx, p, commands, Revocations{Accounts: accounts})
 }
 
 // Confirm acknowledges earlier revocations again. Once it returns, they hold everywhere except where the request's
@@ -139,4 +139,12 @@ func (p Permission) viewer() Identity {
 		return Identity{}
 	}
 	return p.who
+}
+
+// deleted turns the outcome of a delete command into the result of the request.
+func deleted(code fsm.Code, again bool, err error) (found bool, _ error) {
+	if err == nil && again && code == fsm.NotFound {
+		err = ErrOutcomeUnknown // an earlier attempt may have deleted it
+	}
+	return code == fsm.OK, err
 }

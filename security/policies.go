@@ -112,3 +112,25 @@ func (c *policyCache) add(p *policy) {
 		c.known[current.Name] = p
 	}
 }
+
+// takesTokenOf reports whether the caller's token is neither confined nor bound to a different service.
+func (p *policy) takesTokenOf(id Identity) bool {
+	return (id.Service == "" || id.Service == p.record.Name) && (len(id.Audiences) == 0 || resource.HasAudience(id.Audiences, p.URL))
+}
+
+// guardLevel returns the feature level that a guard must know to hold a lease. Rules for people and temporary
+// rules do not raise it, because only nodes apply them. Neither do tls and tls_hosts, which guards never read.
+func (p *policy) guardLevel() int {
+	known := p.Service
+	known.Allow, known.TLS, known.TLSHosts = map[string]service.Rule{}, "", nil
+	for name, rule := range p.Allow {
+		if rule.People == nil && !rule.IsTemporary() {
+			known.Allow[name] = rule
+		}
+	}
+	if len(known.Allow) == len(p.Allow) && p.TLS == "" && p.TLSHosts == nil {
+		return p.record.Fields.Level
+	}
+	_, level := resource.Services.Since(0, &known)
+	return level
+}

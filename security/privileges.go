@@ -18,20 +18,11 @@ type BuiltinPrivileges struct {
 	RemoteCluster []string `json:"remote_cluster"`
 }
 
-// authorizeSelf is authorize for actions that callers may always do for themselves.
-func (s *Service) authorizeSelf(ctx context.Context, who Identity, username, action string) error {
-	if who.isSelf(username) && account.GrantedToSelf(action) {
-		s.audit.access(ctx, who, action, nil)
-		return nil
-	}
-	return s.Authorize(ctx, who, action)
-}
-
 // HasPrivileges returns which of the requested privileges the caller has; username must
 // be the caller's own, or "". It finds every privilege whose grant any node has
 // acknowledged.
-func (s *Service) HasPrivileges(ctx context.Context, who Identity, username string, r account.PrivilegesRequest) (account.PrivilegesAnswer, error) {
-	if err := s.authorizeSelf(ctx, who, username, account.ActionHasPrivileges); err != nil {
+func (s *usersService) HasPrivileges(ctx context.Context, who Identity, username string, r account.PrivilegesRequest) (account.PrivilegesAnswer, error) {
+	if err := s.core.authorizeSelf(ctx, who, username, account.ActionHasPrivileges); err != nil {
 		return account.PrivilegesAnswer{}, err
 	}
 	if username != "" && username != who.Username {
@@ -39,8 +30,8 @@ func (s *Service) HasPrivileges(ctx context.Context, who Identity, username stri
 	}
 	var answer account.PrivilegesAnswer
 	work := account.NewWork(ctx)
-	err := s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
-		answer = who.reloadedIn(state).privileges.Check(work, r, stored.Definitions(state))
+	err := s.core.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
+		answer = who.reloadedIn(state).Privileges().Check(work, r, stored.Definitions(state))
 		return answer.HasAll, work.Err()
 	})
 	if err != nil && !errors.Is(err, errMiss) {
@@ -50,20 +41,20 @@ func (s *Service) HasPrivileges(ctx context.Context, who Identity, username stri
 }
 
 // UserPrivileges lists the caller's privileges.
-func (s *Service) UserPrivileges(ctx context.Context, who Identity) (account.UserPrivileges, error) {
-	if err := s.authorizeSelf(ctx, who, who.Username, account.ActionUserPrivileges); err != nil {
+func (s *usersService) UserPrivileges(ctx context.Context, who Identity) (account.UserPrivileges, error) {
+	if err := s.core.authorizeSelf(ctx, who, who.Username, account.ActionUserPrivileges); err != nil {
 		return account.UserPrivileges{}, err
 	}
-	state, err := s.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return account.UserPrivileges{}, err
 	}
-	return who.reloadedIn(state).privileges.Summary(), nil
+	return who.reloadedIn(state).Privileges().Summary(), nil
 }
 
 // BuiltinPrivileges lists the privileges that roles can name.
-func (s *Service) BuiltinPrivileges(ctx context.Context, who Identity) (BuiltinPrivileges, error) {
-	if err := s.Authorize(ctx, who, account.ActionBuiltinPrivileges); err != nil {
+func (s *usersService) BuiltinPrivileges(ctx context.Context, who Identity) (BuiltinPrivileges, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionBuiltinPrivileges); err != nil {
 		return BuiltinPrivileges{}, err
 	}
 	return BuiltinPrivileges{
@@ -75,8 +66,8 @@ func (s *Service) BuiltinPrivileges(ctx context.Context, who Identity) (BuiltinP
 
 // PutPrivileges defines or replaces privileges of applications. created has an entry for
 // each, in the order of the request. ErrOutcomeUnknown may mean that only some were put.
-func (s *Service) PutPrivileges(ctx context.Context, who Identity, privileges []account.ApplicationPrivilege) (created []bool, err error) {
-	perm, err := s.AuthorizeChange(ctx, who, account.ActionPutPrivileges)
+func (s *usersService) PutPrivileges(ctx context.Context, who Identity, privileges []account.ApplicationPrivilege) (created []bool, err error) {
+	perm, err := s.core.AuthorizeChange(ctx, who, account.ActionPutPrivileges)
 	if err != nil {
 		return nil, err
 	}
@@ -109,11 +100,11 @@ func (s *Service) PutPrivileges(ctx context.Context, who Identity, privileges []
 
 // Privileges lists the privileges of an application ("" means all) with these names (nil
 // means all), sorted, without those that do not exist.
-func (s *Service) Privileges(ctx context.Context, who Identity, application string, names []string) ([]account.ApplicationPrivilege, error) {
-	if err := s.Authorize(ctx, who, account.ActionGetPrivileges); err != nil {
+func (s *usersService) Privileges(ctx context.Context, who Identity, application string, names []string) ([]account.ApplicationPrivilege, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionGetPrivileges); err != nil {
 		return nil, err
 	}
-	state, err := s.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -123,8 +114,8 @@ func (s *Service) Privileges(ctx context.Context, who Identity, application stri
 // DeletePrivileges removes privileges of an application. found has an entry for each
 // name, in the order of the request. ErrOutcomeUnknown may mean that only some were
 // deleted.
-func (s *Service) DeletePrivileges(ctx context.Context, who Identity, application string, names []string) (found []bool, err error) {
-	perm, err := s.AuthorizeChange(ctx, who, account.ActionDeletePrivileges)
+func (s *usersService) DeletePrivileges(ctx context.Context, who Identity, application string, names []string) (found []bool, err error) {
+	perm, err := s.core.AuthorizeChange(ctx, who, account.ActionDeletePrivileges)
 	if err != nil {
 		return nil, err
 	}

@@ -22,11 +22,11 @@ func TestANewClusterIsReadyOnlyOnceItHasItsFirstRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	state := fsm.NewOfLevel(fsm.Level)
-	s, err := New(Config{Log: justElected{}, State: state, PasswordHashing: hashing, AuthTimeout: time.Minute, Now: time.Now})
+	s, err := newCore(Config{Log: justElected{}, State: state, PasswordHashing: hashing, AuthTimeout: time.Minute, Now: time.Now})
 	if err != nil {
 		t.Fatal(err)
 	}
-	probes := map[string]func(context.Context) error{"Ready": s.Ready, "CatchUp": s.CatchUp}
+	probes := map[string]func(context.Context) error{"Ready": s.service.Ready, "CatchUp": s.CatchUp}
 	for name, probe := range probes {
 		if _, waits := errors.AsType[*NotReadyError](probe(t.Context())); !waits {
 			t.Errorf("%s does not wait for the first record", name)

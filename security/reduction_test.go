@@ -74,15 +74,15 @@ func TestEveryKeyThatATeamCanSetIsClassifiedForReductions(t *testing.T) {
 		if !kind.Teams {
 			continue
 		}
-		reduces := func(before, after string) bool {
-			previous, c := kind.New(), &change{kind: kind, settings: kind.New()}
-			expectPermitted(t, json.Unmarshal([]byte(before), previous), json.Unmarshal([]byte(after), c.settings))
-			return c.reduces(previous)
+		isReduction := func(before, after string) bool {
+			previous, settings := kind.New(), kind.New()
+			expectPermitted(t, json.Unmarshal([]byte(before), previous), json.Unmarshal([]byte(after), settings))
+			return reduces(kind, settings, previous)
 		}
 		classified := map[string]bool{}
 		for _, c := range keyChanges[kind] {
 			classified[c.key] = true
-			if forth, back := reduces(c.before, c.after), reduces(c.after, c.before); forth != (c.effect != replaces) || back != (c.effect == ignored) {
+			if forth, back := isReduction(c.before, c.after), isReduction(c.after, c.before); forth != (c.effect != replaces) || back != (c.effect == ignored) {
 				t.Errorf("%s from %s to %s: a reduction %t, and its reverse %t", kind.Name, c.before, c.after, forth, back)
 			}
 		}

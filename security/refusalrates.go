@@ -20,8 +20,8 @@ type hoursRequest struct {
 }
 
 // addRates completes the refusals of a summary, with at most one request to each node.
-func (s *Service) addRates(ctx context.Context, summary service.Summary) {
-	request := hoursRequest{Until: s.now().UnixMilli()}
+func (s *protectService) addRates(ctx context.Context, summary service.Summary) {
+	request := hoursRequest{Until: s.core.Now().UnixMilli()}
 	for _, r := range summary.Refusals {
 		if request.Until-r.LastSeen < reason.RecentTime.Milliseconds() {
 			request.Services = append(request.Services, r.Service)
@@ -34,7 +34,7 @@ func (s *Service) addRates(ctx context.Context, summary service.Summary) {
 	var nodes fanout.Responses[map[string]service.Hour]
 	if request.Services = slices.Compact(request.Services); request.Services != nil {
 		body, _ := json.Marshal(request) // strings and a number cannot fail
-		nodes = fanout.Ask[map[string]service.Hour](ctx, s.peers.Ask, timeout, topicLastHours, body)
+		nodes = fanout.Ask[map[string]service.Hour](ctx, s.core.peers.Ask, timeout, topicLastHours, body)
 	}
 	for i, r := range summary.Refusals {
 		hour := service.Hour{Until: request.Until, MissingNodes: nodes.Missing()}
@@ -46,7 +46,7 @@ func (s *Service) addRates(ctx context.Context, summary service.Summary) {
 }
 
 // localHours answers topicLastHours.
-func (s *Service) localHours(r hoursRequest) map[string]service.Hour {
+func (s *protectService) localHours(r hoursRequest) map[string]service.Hour {
 	hours := s.calls.Hours(r.Services, r.Until)
 	for name, hour := range hours {
 		hour.Since = s.started.UnixMilli()

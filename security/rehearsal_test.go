@@ -19,7 +19,7 @@ func TestARehearsalNamesNoTokensOfAnotherTeam(t *testing.T) {
 	n.putRole("dev-admin", delegating(`"*-dev"`, ``))
 	expectPermitted(t, n.putAs(elastic, "billing-dev/api"), n.tokenAs(elastic, "billing-dev/api", "a"))
 	// The namespace matches the pattern, and is a prefix of the keys of its accounts' tokens.
-	if v := n.rehearse(n.user("ann", "dev-admin")).DeleteServiceAccount("billing-dev"); v.Tokens != nil {
+	if v := n.rehearseDeletion(n.rehearse(n.user("ann", "dev-admin")), "billing-dev"); v.Tokens != nil {
 		t.Errorf("%+v", v)
 	}
 }
@@ -28,7 +28,7 @@ func TestARehearsalNamesEachTokenOnce(t *testing.T) {
 	n, ann := shop(t)
 	expectPermitted(t, n.putAs(ann, "shop/api"), n.tokenAs(ann, "shop/api", "a"))
 	r := n.rehearse(ann)
-	if first, again := r.DeleteServiceAccount("shop/api"), r.DeleteServiceAccount("shop/api"); !slices.Equal(first.Tokens, []string{"a"}) || again.Tokens != nil {
+	if first, again := n.rehearseDeletion(r, "shop/api"), n.rehearseDeletion(r, "shop/api"); !slices.Equal(first.Tokens, []string{"a"}) || again.Tokens != nil {
 		t.Errorf("%+v, then %+v", first, again)
 	}
 }

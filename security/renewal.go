@@ -32,12 +32,12 @@ func (e *EarlyRenewalError) Error() string {
 }
 
 // Renewal returns the status of the value that the caller has presented.
-func (s *Service) Renewal(ctx context.Context, who Identity) (RenewalStatus, error) {
+func (s *tokensService) Renewal(ctx context.Context, who Identity) (RenewalStatus, error) {
 	status := s.renewalOf(who)
 	if status.DueInMillis > 0 && s.isQuietPoll(who) {
 		return status, nil
 	}
-	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
+	if err := s.core.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
 		return RenewalStatus{}, err
 	}
 	return status, nil
@@ -45,9 +45,9 @@ func (s *Service) Renewal(ctx context.Context, who Identity) (RenewalStatus, err
 
 // isQuietPoll reports whether a request that guards and proxies send every minute may go without an audit event.
 // Such events would push others out of the log, so none is needed once the token's use in this hour is recorded.
-func (s *Service) isQuietPoll(who Identity) bool {
-	t := who.serviceToken
-	return t != nil && t.LastUsed >= s.now().Truncate(time.Hour).UnixMilli() && who.May(account.ActionAuthenticate)
+func (s *tokensService) isQuietPoll(who Identity) bool {
+	t := who.ServiceToken()
+	return t != nil && t.LastUsed >= s.core.Now().Truncate(time.Hour).UnixMilli() && who.May(account.ActionAuthenticate)
 }
 
 // DueTokens yields the renewable tokens that were due at a time in Unix milliseconds, whether or not they
@@ -65,12 +65,12 @@ func DueTokens(state *fsm.State, at int64) iter.Seq[fsm.ServiceToken] {
 	}
 }
 
-func (s *Service) renewalOf(who Identity) RenewalStatus {
-	switch t := who.serviceToken; {
+func (s *tokensService) renewalOf(who Identity) RenewalStatus {
+	switch t := who.ServiceToken(); {
 	case t == nil || t.Renewal == nil:
 		return RenewalStatus{Reason: "the credential is not a renewable service token: create or rotate one with --renewable", Expiration: who.Expires}
-	case *who.secret == t.Hash:
-		return s.currentRenewal(who.judgedIn, t)
+	case !who.UsesPreviousSecret():
+		return s.currentRenewal(who.JudgedIn(), t)
 	case t.Enrollment().Awaited:
 		return RenewalStatus{Reason: "the token was rotated, so this value never renews: run `jeton enroll` with the string from the person who rotated it", Expiration: who.Expires}
 	case t.Renewal.At == 0:
@@ -80,48 +80,47 @@ func (s *Service) renewalOf(who Identity) RenewalStatus {
 	return RenewalStatus{Renewable: true, Expiration: who.Expires}
 }
 
-func (s *Service) currentRenewal(state *fsm.State, t *fsm.ServiceToken) RenewalStatus {
-	dueIn := lifetime.Due(t.Expires, state.NextLifetime(t)) - s.now().UnixMilli()
+func (s *tokensService) currentRenewal(state *fsm.State, t *fsm.ServiceToken) RenewalStatus {
+	dueIn := lifetime.Due(t.Expires, state.NextLifetime(t)) - s.core.Now().UnixMilli()
 	return RenewalStatus{Renewable: true, Expiration: t.Expires, DueInMillis: max(0, dueIn)}
 }
 
 // RenewOwnToken replaces the value that the caller has presented by the one whose secret has this hash,
 // and returns the status of that one. Repeating it with the same hash is harmless. A different hash
 // shows a second holder, who is refused and reported. Errors include *EarlyRenewalError.
-func (s *Service) RenewOwnToken(ctx context.Context, who Identity, hash string) (RenewalStatus, error) {
-	perm, err := s.AuthorizeChange(ctx, who, account.ActionAuthenticate)
+func (s *tokensService) RenewOwnToken(ctx context.Context, who Identity, hash string) (RenewalStatus, error) {
+	perm, err := s.core.AuthorizeChange(ctx, who, account.ActionAuthenticate)
 	if err != nil {
 		return RenewalStatus{}, err
 	}
 	next := fsm.Sensitive(hash)
 	// A thief could otherwise prolong a value that its owner also has, and never be noticed.
-	presented, isToken := who.credential.(*serviceTokenCredential)
-	if err := checkNextHash(hash, func(h fsm.Sensitive) bool { return isToken && presented.proof(h) }); err != nil {
+	if err := checkNextHash(hash, who.Proves); err != nil {
 		return RenewalStatus{}, err
 	}
 	for { // until the state shows this renewal, or what has come first
-		state, err := s.Fresh(ctx)
+		state, err := s.core.Fresh(ctx)
 		if err != nil {
 			return RenewalStatus{}, err
 		}
 		holder, err := who.in(state)
 		if err != nil {
-			return RenewalStatus{}, s.audit.refusedFor(ctx, actionRenew, noLongerValid(who))
+			return RenewalStatus{}, s.core.audit.refusedFor(ctx, actionRenew, noLongerValid(who))
 		}
-		switch t, status := holder.serviceToken, s.renewalOf(holder); {
+		switch t, status := holder.ServiceToken(), s.renewalOf(holder); {
 		case !status.Renewable:
 			return RenewalStatus{}, s.refuseRenewal(ctx, holder, status.Reason)
 		case t.Hash == next:
 			return s.currentRenewal(state, t), nil
-		case t.Hash != *holder.secret:
+		case holder.UsesPreviousSecret():
 			return RenewalStatus{}, s.refuseSecondHolder(ctx, perm, holder)
 		case status.DueInMillis > 0:
 			return RenewalStatus{}, &EarlyRenewalError{time.Duration(status.DueInMillis) * time.Millisecond}
 		}
-		t := holder.serviceToken
+		t := holder.ServiceToken()
 		c := &fsm.RenewServiceToken{
 			Account: t.Account, Name: t.Name, From: t.Hash, Hash: next,
-			Now: s.now().UnixMilli(), Lifetime: state.NextLifetime(t), Address: addressOf(ctx),
+			Now: s.core.Now().UnixMilli(), Lifetime: state.NextLifetime(t), Address: addressOf(ctx),
 		}
 		switch code, _, err := perm.Propose(ctx, c); {
 		case err != nil:
@@ -144,10 +143,10 @@ func checkNextHash(hash string, presented proof) error {
 }
 
 // refuseSecondHolder reports once for each value, so that a holder that keeps trying adds nothing to the log.
-func (s *Service) refuseSecondHolder(ctx context.Context, perm Permission, holder Identity) error {
-	t := holder.serviceToken
+func (s *tokensService) refuseSecondHolder(ctx context.Context, perm Permission, holder Identity) error {
+	t := holder.ServiceToken()
 	if t.Renewal.SecondHolder.At < t.Renewal.At {
-		report := fsm.SecondHolder{At: max(s.now().UnixMilli(), t.Renewal.At), RenewedFrom: t.Renewal.Address, RefusedFrom: addressOf(ctx)}
+		report := fsm.SecondHolder{At: max(s.core.Now().UnixMilli(), t.Renewal.At), RenewedFrom: t.Renewal.Address, RefusedFrom: addressOf(ctx)}
 		if _, _, err := perm.Propose(ctx, &fsm.ReportSecondHolder{Account: t.Account, Name: t.Name, Hash: t.Hash, Report: report}); err != nil {
 			return err
 		}
@@ -156,15 +155,8 @@ func (s *Service) refuseSecondHolder(ctx context.Context, perm Permission, holde
 		"or if the token was stolen, rotate it with --grace 0, and add --enroll for an enrolled machine", time.UnixMilli(t.Renewal.At).UTC().Format(time.RFC3339)))
 }
 
-func (s *Service) refuseRenewal(ctx context.Context, who Identity, why string) error {
+func (s *tokensService) refuseRenewal(ctx context.Context, who Identity, why string) error {
 	err := &PermissionError{Action: actionRenew, Caller: who, Outside: why}
-	s.audit.access(ctx, who, actionRenew, err)
+	s.core.audit.access(ctx, who, actionRenew, err)
 	return err
-}
-
-func addressOf(ctx context.Context) string {
-	if r := requestOf(ctx); r != nil {
-		return r.Address
-	}
-	return ""
 }

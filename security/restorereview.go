@@ -46,8 +46,7 @@ func admitsNoMore(ctx context.Context, narrow, wide fsm.Restorable) bool {
 	case narrow.Issuer != nil:
 		return hasOnlyFewerKeys(narrow.Issuer, wide.Issuer)
 	case narrow.Trust != nil:
-		c := change{kind: resource.Trusts, settings: new(stored.TrustSettings(narrow.Trust))}
-		return c.reduces(new(stored.TrustSettings(wide.Trust)))
+		return reduces(resource.Trusts, new(stored.TrustSettings(narrow.Trust)), new(stored.TrustSettings(wide.Trust)))
 	case narrow.Record.Kind == resource.Services.Name:
 		a := stored.Decoded(resource.Services, new(service.Service), narrow.Record.Fields)
 		b := stored.Decoded(resource.Services, new(service.Service), wide.Record.Fields)

@@ -17,15 +17,15 @@ type Holders struct {
 }
 
 // RoleHolders returns the holders of each of these roles, which need not exist.
-func (s *Service) RoleHolders(ctx context.Context, who Identity, roles []string) (map[string]*Holders, error) {
-	err := s.Authorize(ctx, who, account.ActionGetUser)
+func (s *usersService) RoleHolders(ctx context.Context, who Identity, roles []string) (map[string]*Holders, error) {
+	err := s.core.Authorize(ctx, who, account.ActionGetUser)
 	if err == nil && !who.May(account.ActionGetServiceAccounts) { // only a role with patterns of actions has one without the other
-		err = s.Authorize(ctx, who, account.ActionGetServiceAccounts)
+		err = s.core.Authorize(ctx, who, account.ActionGetServiceAccounts)
 	}
 	if err != nil {
 		return nil, err
 	}
-	state, err := s.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -52,14 +52,14 @@ func (s *Service) RoleHolders(ctx context.Context, who Identity, roles []string)
 		}
 		add(u.Name, held, func(h *Holders) *[]string { return &h.Users })
 	}
-	files := s.directory.fileUsers.Current()
+	files := s.core.directory.FileUsers()
 	for _, name := range files.Names() {
 		u, _ := files.Lookup(name)
 		add(name, u.Roles, func(h *Holders) *[]string { return &h.FileUsers })
 	}
 	if who.May(account.ActionGetRoleMappings) {
-		for _, m := range s.directory.mappings.of(state).list {
-			add(m.record.Name, m.roles, func(h *Holders) *[]string { return &h.RoleMappings })
+		for name, mapped := range s.core.directory.MappedRoles(state) {
+			add(name, mapped, func(h *Holders) *[]string { return &h.RoleMappings })
 		}
 	}
 	return holders, nil
@@ -67,23 +67,23 @@ func (s *Service) RoleHolders(ctx context.Context, who Identity, roles []string)
 
 // RoleNames returns the sorted names of the roles that exist at this node, those of its file
 // included. A delegate that may not read roles gets the ones that it may grant.
-func (s *Service) RoleNames(ctx context.Context, who Identity) ([]string, error) {
+func (s *usersService) RoleNames(ctx context.Context, who Identity) ([]string, error) {
 	action := account.ActionGetRole
 	if !who.May(action) && who.delegate(account.ActionGetServiceAccounts) != nil {
 		action = account.ActionGetServiceAccounts
 	}
-	if _, err := s.authorizeList(ctx, who, action); err != nil {
+	if _, err := s.core.authorizeList(ctx, who, action); err != nil {
 		return nil, err
 	}
-	state, err := s.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return nil, err
 	}
-	names := append(roleNames(state), s.directory.fileRoles.Current().Names()...)
+	names := append(roleNames(state), s.core.directory.FileRoles().Names()...)
 	if action != account.ActionGetRole {
 		delegate := who.reloadedIn(state).delegate(action)
 		names = slices.DeleteFunc(names, func(name string) bool {
-			return !delegate.NamesRole(name) || s.directory.managesAccess(state, name)
+			return !delegate.NamesRole(name) || s.core.directory.managesAccess(state, name)
 		})
 	}
 	slices.Sort(names)

@@ -4,32 +4,20 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/semaphore"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/diskspace"
 	"jeton/internal/filecompare"
-	jetonfleet "jeton/internal/fleet"
 	"jeton/internal/freshness"
-	"jeton/internal/lending"
 	"jeton/internal/memory"
-	"jeton/internal/outage"
-	"jeton/internal/overload"
-	"jeton/internal/person"
 	"jeton/security/audit"
-	"jeton/security/internal/calls"
-	"jeton/security/internal/guarduses"
 	"jeton/security/internal/issuerkeys"
 	"jeton/security/internal/jwtverify"
 	"jeton/security/internal/lastuse"
-	"jeton/security/internal/oauthledger"
 	"jeton/security/internal/replica"
-	"jeton/security/internal/serviceca"
 	"jeton/security/internal/slowhash"
 	"jeton/security/internal/trustindex"
 	"jeton/security/rolefile"
@@ -38,7 +26,7 @@ import (
 	"jeton/security/userfile"
 )
 
-// Config is what a Service needs; all fields but ServesTLS, DefaultIssuer, Auditor, Lending, Bounds, Disk, SnapshotOverdue and Logger are required.
+// Config is what a Core needs. Auditor, Bounds, Disk, SnapshotOverdue, Memory and Logger are optional.
 type Config struct {
 	Log   Log
 	Peers Peers
@@ -53,20 +41,11 @@ type Config struct {
 	// RequireTLS: service accounts are refused, because this node serves clients
 	// without TLS and is not on loopback only.
 	RequireTLS bool
-	// ServesTLS says that the nodes' addresses begin with https.
-	ServesTLS bool
 	// AuthTimeout bounds how long an authentication waits for a round with the
 	// leader.
 	AuthTimeout time.Duration
-	// DefaultIssuer, if not "", is what the first trust sets oauth.issuer to if that is not set.
-	// It is for a cluster on one machine, which has no public name.
-	DefaultIssuer string
-	// Provider is the OpenID Connect provider in this node's settings.
-	Provider person.Provider
 	// Auditor records decisions; nil: they are not recorded.
 	Auditor Auditor
-	// Lending lets guards borrow from the node's lease.
-	Lending lending.Node
 	Now     func() time.Time
 	// Bounds limit what Now may cause for good; nil believes it.
 	Bounds TimeBounds
@@ -76,7 +55,6 @@ type Config struct {
 	SnapshotOverdue func() bool
 	// Memory refuses growth while the state is too large for the node; nil refuses none.
 	Memory *memory.Watch
-	// Logger says what Purge has deleted.
 	Logger *slog.Logger
 }
 
@@ -86,48 +64,44 @@ type TokenService struct {
 	Timeout time.Duration // the lifetime of an access token
 	// LoginLifetime is that of a session of the command line, also if the service is off.
 	LoginLifetime time.Duration
+	// Limit bounds the tokens of one owner; 0 is the limit that the manual states.
+	Limit int
 }
 
-// Service has one method for each operation; see the package comment.
-type Service struct {
-	// The parts, each of which uses only those above it.
-	audit         *auditTrail           // records decisions
-	replica       *replica.Replica      // reads the cluster's state
-	proposer      *proposer             // changes it
-	keys          *issuerkeys.KeyKeeper // fetches the keys of issuers
-	directory     *directory            // finds users, service accounts and roles
+// Core is what every feature builds on. It finds out who is calling and whether they may, and hands out the Permission
+// that changes the state. It can act as the node, so handlers get only its Service.
+type Core struct {
+	service   *authService     // the operations that handlers may call
+	audit     *auditTrail      // records decisions
+	replica   *replica.Replica // reads the cluster's state
+	directory *directory       // finds users, service accounts and roles
+	state     *fsm.Machine
+	peers     Peers
+	bounds    TimeBounds
+	logger    *slog.Logger
+
+	// These are as in Config.
+	hashing      token.Algorithm
+	tokenService TokenService
+	requireTLS   bool
+
+	proposer      *proposer             // changes the state
+	asNode        Permission            // records uses
 	verifier      *slowhash.Verifier    // compares secrets with slow hashes
 	authenticator *authenticator        // checks passwords and service tokens
 	jwts          *jwtverify.Verifier   // checks the signatures of JWTs
-	oauth         *oauthServer          // issues and checks OAuth 2.0 tokens
-
-	peers         Peers
-	state         *fsm.Machine
-	files         *tokenfile.Store
-	hashing       token.Algorithm // of new passwords
-	requireTLS    bool
-	servesTLS     bool
+	keys          *issuerkeys.KeyKeeper // fetches the keys of issuers
 	uses          *lastuse.Recorder
-	calls         *calls.Counter
-	lender        guardLender
-	outages       *outage.Keeper
-	fleet         *jetonfleet.Keeper
-	openTokens    openTokens
-	batches       *overload.Turns // by team
-	signatures    serviceca.Limiter
-	fileComparer  filecompare.Comparer
-	guardUses     *guarduses.Log
 	expiredUses   lastuse.Expired
-	defaultIssuer string
-	provider      person.Provider
-	started       time.Time
+	fileComparer  filecompare.Comparer
 	now           func() time.Time
-	bounds        TimeBounds
-	logger        *slog.Logger
 }
 
-// New returns a Service. It fails if PasswordHashing fails.
-func New(c Config) (*Service, error) {
+// authService is the part of a Core that handlers get. It authenticates callers, and cannot act as the node.
+type authService struct{ core *Core }
+
+// newCore returns a Core. It fails if PasswordHashing fails.
+func newCore(c Config) (*Core, error) {
 	unknown, err := c.PasswordHashing.Decoy()
 	if err != nil {
 		return nil, err
@@ -135,61 +109,31 @@ func New(c Config) (*Service, error) {
 	if c.Bounds == nil {
 		c.Bounds = believed(c.Now)
 	}
-	s := &Service{
-		audit:         &auditTrail{c.Auditor, c.Now},
-		replica:       replica.New(c.Log, c.State, c.AuthTimeout, reportRead),
-		directory:     &directory{files: c.Files, fileUsers: c.FileUsers, fileRoles: c.FileRoles, trusts: new(trustindex.Index), now: c.Now},
-		verifier:      slowhash.NewVerifier(source),
-		peers:         c.Peers,
-		state:         c.State,
-		files:         c.Files,
-		hashing:       c.PasswordHashing,
-		requireTLS:    c.RequireTLS,
-		servesTLS:     c.ServesTLS,
-		defaultIssuer: c.DefaultIssuer,
-		provider:      c.Provider,
-		batches:       overload.NewTurns(1),
-		started:       c.Now(),
-		now:           c.Now,
-		bounds:        c.Bounds,
-		logger:        cmp.Or(c.Logger, slog.New(slog.DiscardHandler)),
+	core := &Core{
+		audit:        &auditTrail{c.Auditor, c.Now},
+		replica:      replica.New(c.Log, c.State, c.AuthTimeout, reportRead),
+		directory:    &directory{files: c.Files, fileUsers: c.FileUsers, fileRoles: c.FileRoles, trusts: new(trustindex.Index), now: c.Now},
+		state:        c.State,
+		peers:        c.Peers,
+		bounds:       c.Bounds,
+		logger:       cmp.Or(c.Logger, slog.New(slog.DiscardHandler)),
+		hashing:      c.PasswordHashing,
+		tokenService: c.Tokens,
+		requireTLS:   c.RequireTLS,
+		verifier:     slowhash.NewVerifier(source),
+		now:          c.Now,
 	}
-	s.uses = lastuse.New(func(account string) string { return s.budgetOf(c.State.Current(), account) })
-	s.calls = calls.NewCounter(c.State.Current, s.directory.budgets, c.Memory)
-	s.directory.policies = policyCache{state: c.State, known: map[string]*policy{}}
-	s.lender = lending.New(lending.Config[guardState]{
-		Node:       c.Lending,
-		State:      func() guardState { return guardState{c.State.Current(), c.FileRoles.Current()} },
-		Changes:    guardChanges,
-		Unreported: s.noteUnreported,
-	})
-	s.guardUses = newGuardUses(s.audit, c.Lending.HasLent)
-	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory, new(atomic.Uint64), semaphore.NewWeighted(1), newLogSpace(c, s.directory), c.Memory, c.Bounds.Reached}
-	s.outages = outage.New(outage.Config{
-		Node: sync.OnceValue(func() string { return c.Peers.Self().ID }), State: c.State, Permit: s.replica.Permit,
-		Propose: s.proposeOutages, CheckMember: s.checkMember, Lender: s.lender, Now: c.Now, Reached: c.Bounds.Reached, Logger: s.logger,
-	})
-	s.fleet = jetonfleet.New(jetonfleet.Config{
-		State: c.State.Current, BudgetOf: s.budgetOf, Ask: s.askAboutFleet, Ready: s.replica.Ready, Propose: s.AsNode().Outcome, Now: c.Now,
-		ServiceURL: s.serviceURLFor,
-	})
-	s.keys = issuerkeys.NewKeyKeeper(c.State, s.AsNode().Outcome, s.askForKeys, c.Now)
-	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, unknown, c.Now}
-	s.jwts = jwtverify.New(s.replica, &s.directory.issuers, slowhash.NewVerifier(source), s.keys.UnknownKey, c.Now)
-	s.oauth = &oauthServer{
-		settings:      c.Tokens,
-		limit:         maxTokensOfOwner,
-		state:         c.State,
-		replica:       s.replica,
-		directory:     s.directory,
-		authenticator: s.authenticator,
-		recognize:     s.recognize,
-		proposer:      s.proposer,
-		ledger:        &oauthledger.Ledger{State: c.State, Timeout: c.Tokens.Timeout, Now: c.Now, Reached: c.Bounds.Reached},
-		audit:         s.audit,
-		now:           c.Now,
+	core.service = &authService{core}
+	core.proposer = &proposer{
+		log: c.Log, peers: c.Peers, state: c.State, replica: core.replica, audit: core.audit, directory: core.directory,
+		acknowledged: new(atomic.Uint64), space: newLogSpace(c), memory: c.Memory, reached: c.Bounds.Reached, protection: noProtection{},
 	}
-	return s, nil
+	core.asNode = core.AsNode()
+	core.uses = lastuse.New(func(account string) string { return core.budgetOf(c.State.Current(), account) })
+	core.keys = issuerkeys.NewKeyKeeper(c.State, core.asNode.Outcome, core.askForKeys, c.Now)
+	core.authenticator = &authenticator{core.replica, core.directory, core.verifier, core.uses, unknown, c.Now}
+	core.jwts = jwtverify.New(core.replica, &core.directory.issuers, slowhash.NewVerifier(source), core.keys.UnknownKey, c.Now)
+	return core, nil
 }
 
 // Log replicates commands to every node's state. Package cluster implements it; package
@@ -238,4 +182,20 @@ type Auditor interface {
 }
 
 // Now returns the time by which this node decides whether a credential has expired.
-func (s *Service) Now() time.Time { return s.now() }
+func (s *Core) Now() time.Time { return s.now() }
+
+// TimeBounds says what is certain about the time, although this machine's clock may be wrong. Its methods return
+// zero if nothing is.
+type TimeBounds interface {
+	// Reached returns a time that has passed. Only what has expired by then may be deleted.
+	Reached() time.Time
+	// Latest returns the latest that the time can be. Events that are dated well after it are wrong.
+	Latest() time.Time
+}
+
+// believed is a clock that is always right.
+type believed func() time.Time
+
+func (b believed) Reached() time.Time { return b() }
+
+func (b believed) Latest() time.Time { return b() }

@@ -15,14 +15,14 @@ import (
 // ExplainService says which rule of a service admits a request, or why none does. The caller must be
 // allowed to read the service or the account. About the other one, it learns only what a real call
 // would reveal: for example, it does not learn whether that one exists.
-func (s *Service) ExplainService(ctx context.Context, who Identity, name string, q service.Question) (service.Explanation, error) {
+func (s *protectService) ExplainService(ctx context.Context, who Identity, name string, q service.Question) (service.Explanation, error) {
 	const readAccount = account.ActionGetServiceAccounts
 	readService := resource.Services.Actions().Get
 	action, about := readService, name
 	if !who.MayOn(action, name) && q.Account != "" && who.MayOn(readAccount, q.Account) {
 		action, about = readAccount, q.Account
 	}
-	if _, err := s.authorizeAccounts(ctx, who, action, about); err != nil {
+	if _, err := s.core.authorizeAccounts(ctx, who, action, about); err != nil {
 		return service.Explanation{}, err
 	}
 	if namespace, local, _ := strings.Cut(q.Account, "/"); q.Account != "" && account.CheckServiceName(namespace, local) != nil && builtInAccount(q.Account) == nil {
@@ -31,21 +31,21 @@ func (s *Service) ExplainService(ctx context.Context, who Identity, name string,
 	if q.People != nil && (q.Account != "" || q.Roles != nil) {
 		return service.Explanation{}, &ArgumentError{"[people] asks about a person: leave out [account] and [roles]"}
 	}
-	state, err := s.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return service.Explanation{}, err
 	}
 	who = who.reloadedIn(state)
 	sees := service.Sight{Rules: who.MayOn(readService, name), Roles: q.Account != "" && who.MayOn(readAccount, q.Account)}
 	rules := service.Compile(service.Service{}) // a service that does not exist admits nobody
-	if p := s.directory.policies.named(state, name); p != nil {
-		rules = p.At(s.now())
+	if p := s.policies.named(state, name); p != nil {
+		rules = p.At(s.core.Now())
 	} else if sees.Rules {
 		return service.Explanation{}, &NotFoundError{resource.Services.Name, name}
 	}
 
 	caller, note := service.Caller{Account: q.Account, Roles: q.Roles}, ""
-	switch known, usable := s.directory.serviceAccount(state, q.Account, builtInAccount(q.Account), TokenRef{}); {
+	switch known, usable := s.core.directory.Account(state, q.Account); {
 	case q.People != nil:
 		caller, sees.Roles = service.Caller{Person: true, Roles: q.People}, true
 		note = "This assumes that those roles exist, and that a role mapping gives them to the person."
@@ -57,7 +57,7 @@ func (s *Service) ExplainService(ctx context.Context, who Identity, name string,
 	case !usable:
 		caller, note = service.Caller{}, "The account ["+q.Account+"] does not exist or is disabled."
 	default:
-		caller.Roles = s.directory.narrowed(state, known, q.Roles).existingRoles()
+		caller.Roles = s.core.directory.narrowed(state, known, q.Roles).existingRoles()
 	}
 	_, query, _ := strings.Cut(q.Path, "?")
 	request := service.Request{Method: q.Method, Target: q.Path, Override: headers.Override(nil, query)}
@@ -66,7 +66,7 @@ func (s *Service) ExplainService(ctx context.Context, who Identity, name string,
 		e.Reasons = append(e.Reasons, note)
 	}
 	if e.Outcome == service.OutcomeAllowed && !caller.Person && who.MayOn(account.ActionGetServiceCredentials, q.Account) && builtInAccount(q.Account) == nil {
-		if t := lastToExpire(state, q.Account, s.now()); t != nil {
+		if t := lastToExpire(state, q.Account, s.core.Now()); t != nil {
 			e.Outcome = service.OutcomeRefused
 			e.Reasons = slices.Insert(e.Reasons, 0, "All tokens of ["+q.Account+"] have expired. Renew the last one with: "+renewedBy(t))
 		}

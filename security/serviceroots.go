@@ -14,41 +14,41 @@ import (
 // ServiceRoot returns the PEM certificate that verifies the guards of a service, if they use automatic TLS. It is for
 // whoever may read the service, for the service's own account, and for the accounts that the service admits. Errors
 // include *NotFoundError.
-func (s *Service) ServiceRoot(ctx context.Context, who Identity, name string) (string, error) {
+func (s *protectService) ServiceRoot(ctx context.Context, who Identity, name string) (string, error) {
 	if err := s.authorizeRoot(ctx, who, name); err != nil {
 		return "", err
 	}
-	state, err := s.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return "", err
 	}
-	p := s.directory.policies.named(state, name)
+	p := s.policies.named(state, name)
 	if p == nil {
 		return "", &NotFoundError{resource.Services.Name, name}
 	}
-	ca, err := s.proposer.serviceCA(ctx, state, p)
+	ca, err := s.serviceCA(ctx, state, p)
 	if err != nil {
 		return "", err
 	}
 	return ca.Root(), nil
 }
 
-func (s *Service) authorizeRoot(ctx context.Context, who Identity, name string) error {
+func (s *protectService) authorizeRoot(ctx context.Context, who Identity, name string) error {
 	usesService := func(state *fsm.State) (bool, error) {
 		now, err := who.in(state)
-		return err == nil && (now.Username == name || s.directory.policies.named(state, name).mayAdmit(now, s.now())), nil
+		return err == nil && (now.Username == name || s.policies.named(state, name).mayAdmit(now, s.core.Now())), nil
 	}
-	if who.ServiceAccount && s.replica.Decide(ctx, usesService) == nil {
-		return s.Authorize(ctx, who, account.ActionAuthenticate)
+	if who.ServiceAccount && s.core.replica.Decide(ctx, usesService) == nil {
+		return s.core.Authorize(ctx, who, account.ActionAuthenticate)
 	}
-	_, err := s.authorizeAccounts(ctx, who, resource.Services.Actions().Get, name)
+	_, err := s.core.authorizeAccounts(ctx, who, resource.Services.Actions().Get, name)
 	return err
 }
 
 // RotateServiceRoots replaces the roots of all services, without an overlap. Once it returns, every login has the
 // new root.
-func (s *Service) RotateServiceRoots(ctx context.Context, who Identity) error {
-	perm, err := s.AuthorizeChange(ctx, who, account.ActionRotateCA)
+func (s *protectService) RotateServiceRoots(ctx context.Context, who Identity) error {
+	perm, err := s.core.AuthorizeChange(ctx, who, account.ActionRotateCA)
 	if err != nil {
 		return err
 	}
@@ -57,8 +57,8 @@ func (s *Service) RotateServiceRoots(ctx context.Context, who Identity) error {
 }
 
 // RotateServiceRoot is RotateServiceRoots for one service. Errors include *NotFoundError.
-func (s *Service) RotateServiceRoot(ctx context.Context, who Identity, name string) error {
-	perm, err := s.AuthorizeChange(ctx, who, account.ActionRotateCA)
+func (s *protectService) RotateServiceRoot(ctx context.Context, who Identity, name string) error {
+	perm, err := s.core.AuthorizeChange(ctx, who, account.ActionRotateCA)
 	if err != nil {
 		return err
 	}
@@ -78,26 +78,26 @@ func (s *Service) RotateServiceRoot(ctx context.Context, who Identity, name stri
 func newRootSecret() fsm.Sensitive { return fsm.Sensitive(rand.Text() + rand.Text()) }
 
 // createRootSecret writes one log entry, even if all guards ask at once, as they do after a restore.
-func (p *proposer) createRootSecret(ctx context.Context) error {
-	if p.creatingRoots.Acquire(ctx, 1) != nil {
+func (s *protectService) createRootSecret(ctx context.Context) error {
+	if s.creatingRoots.Acquire(ctx, 1) != nil {
 		return &NotReadyError{Reason: "the roots of services are being created; try again in a moment"}
 	}
-	defer p.creatingRoots.Release(1)
-	if p.state.Current().RootSecret() != "" {
+	defer s.creatingRoots.Release(1)
+	if s.core.state.Current().RootSecret() != "" {
 		return nil
 	}
 	// The secret is this node's change, which needs no privilege of the caller.
-	_, err := p.AsNode().Outcome(ctx, &fsm.CreateRootSecret{Secret: newRootSecret()})
+	_, err := s.asNode.Outcome(ctx, &fsm.CreateRootSecret{Secret: newRootSecret()})
 	return err
 }
 
 // serviceCA returns the CA of a service. It creates the cluster's secret if no service has needed that before.
-func (p *proposer) serviceCA(ctx context.Context, state *fsm.State, of *policy) (*serviceca.CA, error) {
+func (s *protectService) serviceCA(ctx context.Context, state *fsm.State, of *policy) (*serviceca.CA, error) {
 	if state.RootSecret() == "" {
-		if err := p.createRootSecret(ctx); err != nil {
+		if err := s.createRootSecret(ctx); err != nil {
 			return nil, err
 		}
-		state = p.state.Current()
+		state = s.core.state.Current()
 	}
 	secret, salt := state.RootSecret(), state.RootSalt(of.record.Name)
 	if ca := of.ca.Load(); ca != nil && ca.IsFrom(secret, salt) {

@@ -47,7 +47,7 @@ func TestManyRequestsForTheFirstRootWriteOneEntry(t *testing.T) {
 		var requests sync.WaitGroup
 		for range 10 {
 			requests.Go(func() {
-				if err := n.proposer.createRootSecret(t.Context()); err != nil {
+				if err := n.createRootSecret(t.Context()); err != nil {
 					t.Error(err)
 				}
 			})

@@ -76,15 +76,15 @@ func (v *serviceVerdict) observed() bool { return v.policy.observes() }
 // CheckService decides whether a request may reach a service. The caller's credential, its roles and
 // the service's rules all come from one state. Errors: those of AuthenticateFor and AuthorizeGateway,
 // and *TokenHeaderError.
-func (s *Service) CheckService(ctx context.Context, sent ServiceRequest) (Passage, error) {
+func (s *protectService) CheckService(ctx context.Context, sent ServiceRequest) (Passage, error) {
 	return s.checkService(s.withOutage(ctx, sent.Service, sent.GuardFloor), sent)
 }
 
-func (s *Service) checkService(ctx context.Context, sent ServiceRequest) (Passage, error) {
+func (s *protectService) checkService(ctx context.Context, sent ServiceRequest) (Passage, error) {
 	// This state may be outdated. It only chooses the header with the credential and among the trusts of a
 	// JWT, and spares a public request the authentication.
-	v := s.verdictIn(s.state.Current(), sent)
-	s.audit.describe(ctx, sent.Service, &v)
+	v := s.verdictIn(s.core.state.Current(), sent)
+	s.describe(ctx, sent.Service, &v)
 	if v.public || !sent.withholds(v.policy) {
 		switch err := s.judgeRequest(ctx, sent, Identity{}, errInvalid, &v); {
 		case err != nil:
@@ -97,7 +97,7 @@ func (s *Service) checkService(ctx context.Context, sent ServiceRequest) (Passag
 	}
 	known, r := v.policy, sent.readAs(v.policy)
 	who, refused := s.authenticateCaller(ctx, r, known)
-	if refused != nil && s.replica.InOutage(ctx) {
+	if refused != nil && s.core.replica.InOutage(ctx) {
 		refused = refusalInOutage(refused, known.observes())
 	}
 	if _, isPassword := errors.AsType[*PermissionError](refused); refused != nil && !isPassword && !isRefusal(refused) {
@@ -113,9 +113,9 @@ func (s *Service) checkService(ctx context.Context, sent ServiceRequest) (Passag
 	switch {
 	case refused != nil || v.public:
 	case isRefusal(v.refusal):
-		v.refusal = s.audit.refusedFor(ctx, actionGateway, v.refusal)
+		v.refusal = s.core.audit.refusedFor(ctx, actionGateway, v.refusal)
 	default:
-		s.audit.access(ctx, v.caller, actionGateway, v.refusal)
+		s.core.audit.access(ctx, v.caller, actionGateway, v.refusal)
 	}
 	if v.refusal != nil && !v.observed() {
 		p := Passage{Caller: who, Decision: s.decisionFor(r, &v)}
@@ -130,32 +130,15 @@ func (s *Service) checkService(ctx context.Context, sent ServiceRequest) (Passag
 // authenticateCaller is AuthenticateFor, except for the old keys of an observed service. Refusing a
 // value takes a round with the leader, and many refusals are slowed down like guesses. But these are
 // the service's ordinary requests, and they pass anyway.
-func (s *Service) authenticateCaller(ctx context.Context, r ServiceRequest, known *policy) (Identity, error) {
+func (s *protectService) authenticateCaller(ctx context.Context, r ServiceRequest, known *policy) (Identity, error) {
 	credentials := r.credentials()
 	if known.observes() && len(credentials) == 1 {
-		p := inHeader(credentials[0], true)
-		v := p.value
-		if s.replica.AcceptsFor(ctx, func(state *fsm.State) (bool, error) {
-			k := s.directory.kindOf(state, v)
-			return k.name != token.KindImported && !s.directory.isOwn(state, k, v) && s.directory.policies.named(state, r.Service).observes(), nil
-		}) {
-			refused := s.withCause(&p, observedRefusal(&p))
-			s.audit.authentication(ctx, Identity{}, refused)
+		observed := func(state *fsm.State) bool { return s.policies.named(state, r.Service).observes() }
+		if refused := s.core.RefuseForeign(ctx, credentials[0], observed); refused != nil {
 			return Identity{}, refused
 		}
 	}
-	return s.AuthenticateFor(ctx, known.requirement(), credentials...)
-}
-
-// observedRefusal refuses a value that Jeton does not know, for the reason that mode enforce would give.
-func observedRefusal(p *presentation) error {
-	switch {
-	case p.scheme == schemeBasic:
-		return &AuthenticationError{Kind: BadBearer, cause: causeOf(errOnlyAccounts)}
-	case p.unknown != nil:
-		return p.unknown
-	}
-	return &AuthenticationError{Kind: BadBearer}
+	return s.core.service.AuthenticateFor(ctx, known.requirement(), credentials...)
 }
 
 // credentials returns the request's credential as values of the header Authorization.
@@ -173,22 +156,22 @@ func (r ServiceRequest) credentials() []string {
 }
 
 // verdictIn begins a verdict with what does not depend on the caller.
-func (s *Service) verdictIn(state *fsm.State, r ServiceRequest) serviceVerdict {
-	p := s.directory.policies.named(state, r.Service)
+func (s *protectService) verdictIn(state *fsm.State, r ServiceRequest) serviceVerdict {
+	p := s.policies.named(state, r.Service)
 	return serviceVerdict{state: state, policy: p, public: p != nil && p.IsPublic(r.Request)}
 }
 
 // judgeRequest sets the verdict. Like Authorize, it refuses only by an up-to-date state. refused is
 // the error of the authentication.
-func (s *Service) judgeRequest(ctx context.Context, r ServiceRequest, who Identity, refused error, v *serviceVerdict) error {
-	err := s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
+func (s *protectService) judgeRequest(ctx context.Context, r ServiceRequest, who Identity, refused error, v *serviceVerdict) error {
+	err := s.core.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
 		if state != v.state {
 			*v = s.verdictIn(state, r)
 		}
 		if v.refusal = refused; v.public {
 			v.refusal = nil
 		} else if refused == nil {
-			v.judgeCaller(who, r, s.now)
+			v.judgeCaller(who, r, s.core.Now)
 		}
 		// Every change of a service is a revocation, so a state under a lease has all acknowledged ones.
 		// Only a caller's roles could be newer, and a refused credential has none.
@@ -214,7 +197,7 @@ func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest, clock func(
 		unmet, why = "a rule of the service "+r.Service+", which does not exist", reason.UnknownService
 	case !now.ServiceAccount && !now.callsAsPerson():
 		unmet, why = UnmetServiceAccount, reason.NotAnAccount
-	case !now.validAt(v.policy):
+	case !v.policy.takesTokenOf(now):
 		unmet, why = "a token that is not bound to another service", reason.WrongAudience
 	default:
 		if v.rule, admitted = v.policy.Admits(now.asCaller(), r.Request); admitted {
@@ -231,17 +214,17 @@ func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest, clock func(
 			unmet, why = "the rule "+name+", which expired at "+timevalue.InstantText(v.policy.Allow[name].Expires), reason.RuleExpired
 		}
 	}
-	v.refusal = &PermissionError{Action: actionGateway, Caller: now, MissingRoles: now.missing, Unmet: unmet, reason: why}
+	v.refusal = &PermissionError{Action: actionGateway, Caller: now, MissingRoles: now.MissingRoles(), Unmet: unmet, Code: why}
 }
 
-func (s *Service) passage(r ServiceRequest, v *serviceVerdict) (p Passage) {
+func (s *protectService) passage(r ServiceRequest, v *serviceVerdict) (p Passage) {
 	if v.refusal == nil {
 		p.Caller = v.caller
 	}
 	if r.Guard != "" {
 		p.Yes, p.Decision = s.yesFor(r.Guard, v, p.Caller), s.decisionFor(r, v)
 	}
-	p.TokenHeader, p.Challenge, p.AnyPath = v.policy.TokenHeader, v.policy.Challenge, v.holdsForAnyPath(r.Request, s.now)
+	p.TokenHeader, p.Challenge, p.AnyPath = v.policy.TokenHeader, v.policy.Challenge, v.holdsForAnyPath(r.Request, s.core.Now)
 	if v.policy.ForwardKeys {
 		p.Authorization, p.Key = s.forwardable(v.state, r.Authorizations), s.forwardable(v.state, r.Keys)
 	}
@@ -265,8 +248,8 @@ func (v *serviceVerdict) holdsForAnyPath(r service.Request, clock func() time.Ti
 }
 
 // describe makes the audit events of a request name its service, and the rule that admits it.
-func (t *auditTrail) describe(ctx context.Context, name string, v *serviceVerdict) {
-	if r := requestOf(ctx); t.auditor != nil && r != nil && r.Gateway != nil {
+func (s *protectService) describe(ctx context.Context, name string, v *serviceVerdict) {
+	if r := requestOf(ctx); s.core.audit.Enabled() && r != nil && r.Gateway != nil {
 		r.Gateway = auditedService{r.Gateway, name, v}
 	}
 }

@@ -17,65 +17,47 @@ import (
 // sessionLife is how long somebody stays signed in.
 const sessionLife = time.Hour
 
-// realmConsole is the realm of a session's Client.
-const realmConsole = "_console"
-
-func isSession(t *fsm.OAuthToken) bool { return t.Client.Realm == realmConsole }
-
-func isNoSession(t *fsm.OAuthToken) bool { return !isSession(t) }
-
 // maxSessions limits how often somebody signs in within sessionLife. Everybody may, so without a
 // limit, any valid credential could fill the state.
 const maxSessions = 1000
 
 // StartSession creates a session of the caller.
-func (s *Service) StartSession(ctx context.Context, who Identity) (IssuedToken, error) {
-	perm, err := s.AuthorizeChange(ctx, who, account.ActionAuthenticate)
+func (o *oauthServer) StartSession(ctx context.Context, who Identity) (IssuedToken, error) {
+	perm, err := o.core.AuthorizeChange(ctx, who, account.ActionAuthenticate)
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	now := s.now().UnixMilli()
+	now := o.core.Now().UnixMilli()
 	recent := func(t *fsm.OAuthToken) bool { return isSession(t) && t.Expires > now }
-	err = s.oauth.checkLimit(ctx, fsm.Owner{Username: who.Username, Realm: who.Realm.Name}, maxSessions, recent,
+	err = o.checkLimit(ctx, fsm.Owner{Username: who.Username, Realm: who.Realm.Name}, maxSessions, recent,
 		fmt.Sprintf("[%s] has signed in %d times within an hour, the limit: try again later", who.Username, maxSessions))
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	return s.oauth.issue(ctx, perm, fsm.Client{Username: who.Username, Realm: realmConsole}, who, false)
+	return o.issue(ctx, perm, fsm.Client{Username: who.Username, Realm: realmConsole}, who, false)
 }
 
 // SessionOfToken returns the session for a token that somebody signs in with: a new one for a service
 // token or an imported key, and an access token itself. A JWT gets none, which would outlive it.
-func (s *Service) SessionOfToken(ctx context.Context, text token.Secret) (token.Secret, error) {
-	p := presentation{value: valueOf(text, ""), onlyServiceTokens: true}
-	if s.directory.kindOf(s.state.Current(), p.value).name == token.KindAccess {
-		_, err := s.AuthenticateSession(ctx, text)
+func (o *oauthServer) SessionOfToken(ctx context.Context, text token.Secret) (token.Secret, error) {
+	if o.core.directory.KindOf(o.core.state.Current(), valueOf(text, "")) == token.KindAccess {
+		_, err := o.core.service.AuthenticateSession(ctx, text)
 		return text, err
 	}
-	who, err := s.authenticateAs(ctx, p, "")
+	who, err := o.core.AuthenticateServiceToken(ctx, text)
 	if err != nil {
 		return token.Secret{}, err
 	}
-	session, err := s.StartSession(ctx, who)
+	session, err := o.StartSession(ctx, who)
 	return token.SecretFrom(session.AccessToken), err
 }
 
-// AuthenticateSession returns the identity of a session. An access token of the token service
-// is a session too, where the service is on.
-func (s *Service) AuthenticateSession(ctx context.Context, session token.Secret) (Identity, error) {
-	who, err := refuseBound(s.oauth.byAccessToken(ctx, valueOf(session, ""), func(t *fsm.OAuthToken) bool {
-		return isSession(t) || s.oauth.settings.Enabled
-	}))
-	s.audit.authentication(ctx, who, err)
-	return who, err
-}
-
 // EndSession revokes the caller's session at all nodes.
-func (s *Service) EndSession(ctx context.Context, who Identity, session token.Secret) error {
-	perm, err := s.AuthorizeChange(ctx, who, account.ActionAuthenticate)
+func (o *oauthServer) EndSession(ctx context.Context, who Identity, session token.Secret) error {
+	perm, err := o.core.AuthorizeChange(ctx, who, account.ActionAuthenticate)
 	if err != nil {
 		return err
 	}
-	_, err = s.oauth.invalidateOne(ctx, perm, session, token.AccessToken)
+	_, err = o.invalidateOne(ctx, perm, session, token.AccessToken)
 	return err
 }

@@ -17,7 +17,7 @@ func TestASessionEndsWithItsHourItsPasswordOrBySigningOut(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := oneNode(t)
-			n.oauth.settings.Enabled = false
+			n.tokenService.Enabled = false
 			ann := n.user("ann")
 			issued, err := n.StartSession(t.Context(), ann)
 			if err != nil {

@@ -15,7 +15,7 @@ type SignInError struct {
 	reason     string
 	claims     person.Claims
 	groupClaim string
-	doubts     []doubt
+	doubts     []string
 	// Command lets the person in if an administrator runs it. It is empty if no group or name can be mapped.
 	Command string
 	text    string // replaces the text of the reason
@@ -45,8 +45,8 @@ func (e *SignInError) Error() string {
 		text += ". The provider has not verified the address, so no mapping can match it"
 	}
 	// Anybody at the provider can get this far, so the mappings are not named.
-	for _, d := range e.doubts[:min(len(e.doubts), maxDoubts)] {
-		text += ". A mapping gives no role because " + safetext.Line(d.why)
+	for _, why := range e.doubts {
+		text += ". A mapping gives no role because " + safetext.Line(why)
 	}
 	if names := e.claims.Names(e.groupClaim); len(names) > 0 {
 		text += ". The provider sent the claims " + safetext.Line(person.List(names))

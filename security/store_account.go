@@ -8,7 +8,6 @@ import (
 	"jeton/internal/errcode"
 	"jeton/internal/resource"
 	"jeton/security/account"
-	"jeton/security/internal/reduction"
 	"jeton/security/internal/stored"
 )
 
@@ -16,18 +15,18 @@ import (
 type accountStore struct{}
 
 func (accountStore) put(_ context.Context, c *change) (fsm.Conditional, error) {
-	if err := c.checkForm(c.s.checkAccountName(c.name[0], c.name[1])...); err != nil {
+	if err := c.checkForm(checkAccountName(c.s.core.state.Current(), c.name[0], c.name[1])...); err != nil {
 		return nil, err
 	}
 	a := c.settings.(*account.Settings)
 	return &fsm.PutServiceAccount{Account: fsm.ServiceAccount{
 		Name: c.name.String(), Roles: slices.Compact(slices.Sorted(slices.Values(a.Roles))), Disabled: !a.Enabled, Description: a.Description,
-		CreatedBy: c.who.Creator(), CreatedAt: c.s.now().UnixMilli(), Added: stored.Added(c.kind, a),
+		CreatedBy: c.who.Creator(), CreatedAt: c.s.core.Now().UnixMilli(), Added: stored.Added(c.kind, a),
 	}}, nil
 }
 
 func (accountStore) delete(_ context.Context, c *change) (fsm.Conditional, error) {
-	return &fsm.DeleteServiceAccount{Name: c.name.String(), Force: c.force}, c.checkForm(c.s.checkAccountName(c.name[0], c.name[1])...)
+	return &fsm.DeleteServiceAccount{Name: c.name.String(), Force: c.force}, c.checkForm(checkAccountName(c.s.core.state.Current(), c.name[0], c.name[1])...)
 }
 
 func (accountStore) refusal(c *change, code fsm.Code) error {
@@ -51,10 +50,4 @@ func (accountStore) feature(c *change) string {
 
 func (accountStore) roles(settings resource.Settings) []string {
 	return settings.(*account.Settings).Roles
-}
-
-// reduces recognises settings that disable an account or remove roles, and give nothing.
-func (accountStore) reduces(settings, previous resource.Settings) bool {
-	a, known := settings.(*account.Settings), previous.(*account.Settings)
-	return reduction.Within(a.Roles, known.Roles) && (!a.Enabled || known.Enabled && !reduction.Within(known.Roles, a.Roles))
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"jeton/fsm"
 	"jeton/security/service"
 )
 
@@ -63,4 +64,13 @@ func tokenHeaderWarnings(was, is *service.Policy) (warnings []string) {
 		warnings = append(warnings, "[challenge] cannot help a caller of a service with [token_header], because clients answer a challenge in Authorization")
 	}
 	return warnings
+}
+
+// forwardable returns the value of a header for a service with forward_keys, or "" if it has one of
+// Jeton's own credentials. With that, the service could act as its caller at Jeton or at other services.
+func (s *protectService) forwardable(state *fsm.State, header []string) string {
+	if len(header) != 1 || s.core.directory.HasOwnCredential(state, header[0]) {
+		return ""
+	}
+	return header[0]
 }

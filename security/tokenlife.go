@@ -65,14 +65,9 @@ type Rotation struct {
 	EnrollWithin time.Duration
 }
 
-// RotateServiceToken is RenewServiceToken without a new expiration.
-func (s *Service) RotateServiceToken(ctx context.Context, who Identity, namespace, service, name string, grace *time.Duration) (CreatedToken, error) {
-	return s.RenewServiceToken(ctx, who, namespace, service, name, Rotation{Grace: grace})
-}
-
 // RenewServiceToken gives an index-backed token a new secret, which has the same roles. Any secret
 // before the previous one is revoked at once.
-func (s *Service) RenewServiceToken(ctx context.Context, who Identity, namespace, service, name string, r Rotation) (CreatedToken, error) {
+func (s *tokensService) RenewServiceToken(ctx context.Context, who Identity, namespace, service, name string, r Rotation) (CreatedToken, error) {
 	for { // each repetition follows a concurrent change of the token's lifetime
 		if rotated, err := s.tryRotation(ctx, who, namespace, service, name, r); !errors.Is(err, ErrPreconditionFailed) {
 			return rotated, err
@@ -80,13 +75,13 @@ func (s *Service) RenewServiceToken(ctx context.Context, who Identity, namespace
 	}
 }
 
-func (s *Service) tryRotation(ctx context.Context, who Identity, namespace, service, name string, r Rotation) (CreatedToken, error) {
+func (s *tokensService) tryRotation(ctx context.Context, who Identity, namespace, service, name string, r Rotation) (CreatedToken, error) {
 	action := account.TokenAction(namespace, account.ActionRotateServiceToken)
-	perm, err := s.authorizeClaim(ctx, who, claim{action: action, accounts: []string{namespace + "/" + service}, enrolls: r.EnrollWithin != 0})
+	perm, err := s.core.authorizeClaim(ctx, who, claim{action: action, accounts: []string{namespace + "/" + service}, enrolls: r.EnrollWithin != 0})
 	if err != nil {
 		return CreatedToken{}, err
 	}
-	if err := s.CheckTLS(featureRotateToken); err != nil {
+	if err := s.core.CheckTLS(featureRotateToken); err != nil {
 		return CreatedToken{}, err
 	}
 	if err := checkTokenPath(namespace, service, name); err != nil {
@@ -105,15 +100,15 @@ func (s *Service) tryRotation(ctx context.Context, who Identity, namespace, serv
 	if r, err = s.enrolling(r, record); err != nil {
 		return CreatedToken{}, err
 	}
-	if err := s.checkNotWider(ctx, who, action, record.Account, record.Roles); err != nil {
+	if err := s.core.checkNotWider(ctx, who, action, record.Account, record.Roles); err != nil {
 		return CreatedToken{}, err
 	}
-	if lifetime.HasExpired(record, s.now()) {
+	if lifetime.HasExpired(record, s.core.Now()) {
 		if r.Expiration == 0 && (record.Renewal == nil || r.Renewable != nil && !*r.Renewable) {
 			return CreatedToken{}, &ArgumentError{"service account token [" + record.Account + "/" + name + "] has expired, so its new value needs an expiration: " + renewedBy(record)}
 		}
 		// The command that messages name must work under any service_token.max_lifetime.
-		if longest := s.state.Current().TokenSettings().MaxLifetime; longest != 0 {
+		if longest := s.core.state.Current().TokenSettings().MaxLifetime; longest != 0 {
 			r.Expiration = min(r.Expiration, time.Duration(longest)*time.Millisecond)
 		}
 	}
@@ -121,23 +116,23 @@ func (s *Service) tryRotation(ctx context.Context, who Identity, namespace, serv
 }
 
 // rotate proposes the new secret.
-func (s *Service) rotate(ctx context.Context, perm Permission, record *fsm.ServiceToken, b token.Bearer, r Rotation) (CreatedToken, error) {
-	who, now, renewable := perm.Caller(), s.now(), record.Renewal != nil
+func (s *tokensService) rotate(ctx context.Context, perm Permission, record *fsm.ServiceToken, b token.Bearer, r Rotation) (CreatedToken, error) {
+	who, now, renewable := perm.Caller(), s.core.Now(), record.Renewal != nil
 	if r.Renewable != nil {
 		renewable = *r.Renewable
 	}
 	if record.Renewal != nil && r.Expiration == 0 {
-		r.Expiration = time.Duration(s.state.Current().NextLifetime(record)) * time.Millisecond
+		r.Expiration = time.Duration(s.core.state.Current().NextLifetime(record)) * time.Millisecond
 	}
-	expires, err := lifetime.RenewedExpiry(s.state.Current(), record, now.UnixMilli(), r.Expiration)
+	expires, err := lifetime.RenewedExpiry(s.core.state.Current(), record, now.UnixMilli(), r.Expiration)
 	if err != nil {
 		return CreatedToken{}, &ArgumentError{err.Error()}
 	}
 	c := &fsm.RotateServiceToken{
-		Account: record.Account, Name: record.Name, ID: record.ID, GivenTo: s.recipient(who),
+		Account: record.Account, Name: record.Name, ID: record.ID, GivenTo: who.recipient(),
 		Hash: fsm.Sensitive(token.HashFast(b.Secret).Text()), PreviousUntil: lifetime.PreviousUntil(record, now, r.Grace),
 	}
-	if s.state.Current().Level() >= fsm.ConditionsLevel {
+	if s.core.state.Current().Level() >= fsm.ConditionsLevel {
 		c.If = fsm.Condition(record.ETag())
 	}
 	if r.Expiration > 0 || expires != record.Expires {
@@ -166,8 +161,8 @@ func (s *Service) rotate(ctx context.Context, perm Permission, record *fsm.Servi
 	case code == fsm.OK:
 		rotated := CreatedToken{Name: b.Name, Value: b.Encode(), Expires: expires, Renewable: renewable}
 		rotated.PreviousUntil, rotated.Revoked = previousAfter(record, c.PreviousUntil, now)
-		if after, ok := s.state.Current().ServiceToken(c.Account, c.Name); ok && after.Hash == c.Hash && after.Previous != nil && record.Enrollment().Awaited {
-			rotated.PreviousUntil = tokenInfo(s.state.Current(), after, now).PreviousUntil // a machine may have enrolled meanwhile
+		if after, ok := s.core.state.Current().ServiceToken(c.Account, c.Name); ok && after.Hash == c.Hash && after.Previous != nil && record.Enrollment().Awaited {
+			rotated.PreviousUntil = tokenInfo(s.core.state.Current(), after, now).PreviousUntil // a machine may have enrolled meanwhile
 		}
 		if record.Enrollment() != (fsm.Enrollment{}) && c.Enrollment == nil {
 			Warn(ctx, "the token was for an enrolled machine, which cannot renew its secret after this rotation: write the new secret to the file token in its directory, or rotate again with --enroll")
@@ -197,8 +192,8 @@ func previousAfter(before *fsm.ServiceToken, graceEnds int64, now time.Time) (un
 }
 
 // tokenToRotate finds the token in an up-to-date state.
-func (s *Service) tokenToRotate(ctx context.Context, namespace, service, name string) (*fsm.ServiceToken, error) {
-	state, err := s.Fresh(ctx)
+func (s *tokensService) tokenToRotate(ctx context.Context, namespace, service, name string) (*fsm.ServiceToken, error) {
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -212,4 +207,9 @@ func (s *Service) tokenToRotate(ctx context.Context, namespace, service, name st
 		return nil, &TokenUnknownError{Principal: principal, Name: name}
 	}
 	return record, nil
+}
+
+// MaxTokenLifetime returns the cluster setting service_token.max_lifetime; 0 if there is no limit.
+func (s *tokensService) MaxTokenLifetime() time.Duration {
+	return time.Duration(s.core.state.Current().TokenSettings().MaxLifetime) * time.Millisecond
 }

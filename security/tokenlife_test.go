@@ -364,7 +364,7 @@ func TestAllCredentialsAreListed(t *testing.T) {
 
 func TestAnAccessTokenDoesNotDeleteTheServiceTokenThatItWasMadeWith(t *testing.T) {
 	n := oneNode(t)
-	n.oauth.settings = TokenService{Enabled: true, Timeout: time.Hour}
+	n.tokenService = TokenService{Enabled: true, Timeout: time.Hour}
 	n.role("tokens", "manage_token")
 	n.account(true, "tokens")
 	b := n.createOwn("token1", TokenOptions{})

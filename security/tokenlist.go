@@ -35,12 +35,12 @@ type TokenList struct {
 	Count           int
 	Tokens          iter.Seq[TokenInfo] // sorted by account and name; read from the state on the way
 	UsesMissingFrom []string            // the nodes that did not report their uses of the last minute; nil without Imported
-	Incomplete      []string            // as in CreatorsTokens; nil without CreatedBy
+	Incomplete      []string            // a sentence for each reason why tokens may be missing; nil without CreatedBy
 }
 
 // ListTokens lists the selected tokens that the caller may see. It skips the accounts that Match rules out before its
 // first star.
-func (s *Service) ListTokens(ctx context.Context, who Identity, f TokenFilter) (list TokenList, err error) {
+func (s *tokensService) ListTokens(ctx context.Context, who Identity, f TokenFilter) (list TokenList, err error) {
 	visible, err := s.checkAllCredentials(ctx, who)
 	if err != nil {
 		return list, err
@@ -55,16 +55,16 @@ func (s *Service) ListTokens(ctx context.Context, who Identity, f TokenFilter) (
 	if missing := s.gatherForList(ctx, f); f.Imported {
 		list.UsesMissingFrom = missing
 	}
-	state, unused, err := s.unusedIn(ctx, f.UnusedFor)
+	state, unused, err := s.core.unusedIn(ctx, f.UnusedFor)
 	if err != nil {
 		return list, err
 	}
-	now, pattern := s.now(), listing.NewTokenPattern(f.Match)
+	now, pattern := s.core.Now(), listing.NewTokenPattern(f.Match)
 	listed := func(t *fsm.ServiceToken) bool {
 		return unused(lifetime.LastTouched(t)) && f.selects(state, t, now) && (creator == nil || creator.received(t))
 	}
 	var accounts []string // that have listed tokens
-	for t := range visible.matching(state, pattern) {
+	for t := range matchingTokens(visible, state, pattern) {
 		if !listed(t) {
 			continue
 		}
@@ -87,8 +87,8 @@ func (s *Service) ListTokens(ctx context.Context, who Identity, f TokenFilter) (
 	return list, nil
 }
 
-// matching yields the visible tokens that the pattern selects.
-func (v visible) matching(state *fsm.State, pattern listing.TokenPattern) iter.Seq[*fsm.ServiceToken] {
+// matchingTokens yields the visible tokens that the pattern selects.
+func matchingTokens(v visible, state *fsm.State, pattern listing.TokenPattern) iter.Seq[*fsm.ServiceToken] {
 	accounts := slices.DeleteFunc(pattern.Accounts(state), func(principal string) bool { return !v.has(principal) })
 	return pattern.Tokens(state, accounts...)
 }
@@ -96,13 +96,41 @@ func (v visible) matching(state *fsm.State, pattern listing.TokenPattern) iter.S
 // gatherForList records the latest uses before a list of unused or imported tokens is made, because people revoke those
 // tokens. It returns the nodes that did not answer. A client must know of them before it sees an unused token, so they
 // are in a header too.
-func (s *Service) gatherForList(ctx context.Context, f TokenFilter) (missing []string) {
+func (s *tokensService) gatherForList(ctx context.Context, f TokenFilter) (missing []string) {
 	unused := f.UnusedFor >= minUnused // otherwise there is no filter, or unusedIn will refuse it
 	if !unused && !f.Imported {
 		return nil
 	}
-	if missing = s.gatherUses(ctx); missing != nil && unused {
+	if missing = s.core.gatherUses(ctx); missing != nil && unused {
 		Warn(ctx, "no answer from "+strings.Join(missing, ", ")+", so uses there in the last minute are missing")
 	}
 	return missing
+}
+
+// visibleTokens yields the visible tokens of an account, or of all accounts if principal is "", in the order of
+// ACCOUNT/NAME. It does not read the tokens of other teams.
+func visibleTokens(v visible, state *fsm.State, principal string) iter.Seq[fsm.ServiceToken] {
+	var prefixes []string
+	switch {
+	case principal == "" && v.all:
+		return state.AllServiceTokens()
+	case principal == "":
+		for owner := range state.Owners(fsm.UsageOfTokens, "") {
+			if v.has(owner) {
+				prefixes = append(prefixes, owner+"/")
+			}
+		}
+		slices.Sort(prefixes)
+	case v.has(principal):
+		prefixes = []string{principal + "/"}
+	}
+	return func(yield func(fsm.ServiceToken) bool) {
+		for _, prefix := range prefixes {
+			for t := range state.ServiceTokens(strings.TrimSuffix(prefix, "/")) {
+				if !yield(t) {
+					return
+				}
+			}
+		}
+	}
 }

@@ -29,22 +29,22 @@ type TokenScanKey struct {
 }
 
 // ScanTokens authorizes and prepares a scan. It reads no token yet, so the caller can skip a scan whose result it has.
-func (s *Service) ScanTokens(ctx context.Context, who Identity) (TokenScan, error) {
+func (s *tokensService) ScanTokens(ctx context.Context, who Identity) (TokenScan, error) {
 	visible, err := s.checkAllCredentials(ctx, who)
 	if err != nil {
 		return TokenScan{}, err
 	}
-	state, err := s.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return TokenScan{}, err
 	}
 	scan := TokenScan{Key: TokenScanKey{epoch: state.Epoch(), lastRevocation: state.LastRevocation()}}
-	scan.Count, scan.Key.accounts = visible.countTokens(state)
+	scan.Count, scan.Key.accounts = countTokens(visible, state)
 	scan.Tokens = func(yield func(TokenInfo) bool) {
-		now := s.now()
+		now := s.core.Now()
 		stillSent := s.stillSent(ctx, state, now)
 		var t fsm.ServiceToken // a loop variable would be allocated for each token
-		for t = range visible.tokens(state, "") {
+		for t = range visibleTokens(visible, state, "") {
 			info := tokenInfo(state, &t, now)
 			if info.ExpiredInUse = stillSent(&t); !yield(info) {
 				return
@@ -60,7 +60,7 @@ func (s *Service) ScanTokens(ctx context.Context, who Identity) (TokenScan, erro
 	}
 	scan.KeptDelegations = func(yield func(string) bool) {
 		for a := range state.ServiceAccounts() {
-			if visible.has(a.Name) && s.directory.keepsDelegation(state, a) && !yield(a.Name) {
+			if visible.has(a.Name) && keepsDelegation(s.core.directory, state, a) && !yield(a.Name) {
 				return
 			}
 		}
@@ -70,7 +70,7 @@ func (s *Service) ScanTokens(ctx context.Context, who Identity) (TokenScan, erro
 
 // keepsDelegation reports whether a token or trust of the account carries a role that manages access, although its
 // issuer is no administrator now. A team can have issued it before the role got its delegation, or under release 0.9.0.
-func (d *directory) keepsDelegation(state *fsm.State, a *fsm.ServiceAccount) bool {
+func keepsDelegation(d *directory, state *fsm.State, a *fsm.ServiceAccount) bool {
 	delegating := slices.DeleteFunc(slices.Clone(a.Roles), func(name string) bool { return !d.managesAccess(state, name) })
 	if len(delegating) == 0 {
 		return false
@@ -93,7 +93,7 @@ func (d *directory) keepsDelegation(state *fsm.State, a *fsm.ServiceAccount) boo
 }
 
 // countTokens returns the number of visible tokens, and TokenScanKey.accounts.
-func (v visible) countTokens(state *fsm.State) (count int, accounts [sha256.Size]byte) {
+func countTokens(v visible, state *fsm.State) (count int, accounts [sha256.Size]byte) {
 	if v.all {
 		return state.ServiceTokenList("").Len(), accounts
 	}

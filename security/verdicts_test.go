@@ -42,7 +42,7 @@ func TestASessionIsJudgedByItsOwnSignIn(t *testing.T) {
 	strong := n.login(staffWith("amr", `["mfa", "pwd"]`))
 	n.wantRoles(weak, "viewer")
 	invitation := JoinTokenOf(n.wantRoles(strong, "superuser", "viewer"))
-	if !n.CreatorMayInvite(n.State.Current(), &invitation) {
+	if !n.directory.CreatorMayInvite(n.State.Current(), &invitation) {
 		t.Error("the join token of the session with MFA is not valid")
 	}
 

@@ -32,9 +32,10 @@ type world struct{ *servicetest.World }
 type node struct {
 	*Service
 	*servicetest.Node
-	world *world
-	dir   string // of its files
-	path  string // of its service_tokens
+	world     *world
+	dir       string // of its files
+	tokenFile *tokenfile.Store
+	path      string // of its service_tokens
 }
 
 func newWorld(t testing.TB) *world { return &world{servicetest.New(t)} }
@@ -62,20 +63,20 @@ func (w *world) node(fileLines ...string) *node {
 		Tokens:          TokenService{Enabled: true, Timeout: 20 * time.Minute, LoginLifetime: 8 * time.Hour},
 		AuthTimeout:     time.Second,
 		Now:             w.Clock,
-		Lending: lending.Node{
-			Clock:  func() time.Duration { return time.Duration(w.Clock().UnixNano()) },
-			Lease:  func() (time.Duration, uint64) { return time.Minute, n.State.Current().Epoch() },
-			Record: func(bool) error { return nil },
-		},
+	}
+	lease := lending.Node{
+		Clock:  func() time.Duration { return time.Duration(w.Clock().UnixNano()) },
+		Lease:  func() (time.Duration, uint64) { return time.Minute, n.State.Current().Epoch() },
+		Record: func(bool) error { return nil },
 	}
 	if _, benchmark := w.T.(*testing.B); !benchmark {
 		c.Auditor = n.Audited
 	}
-	service, err := New(c)
+	service, err := New(ServiceConfig{Config: c, Lending: lease})
 	if err != nil {
 		w.T.Fatal(err)
 	}
-	n.Service = service
+	n.Service, n.tokenFile = service, files
 	maps.Copy(n.Answers, service.Topics())
 	return n
 }
@@ -200,7 +201,7 @@ func (n *node) fileUser(name, password string, roles ...string) {
 		n.world.T.Fatal(err)
 	}
 	n.eventually(func() bool {
-		u, ok := n.directory.fileUsers.Current().Lookup(name)
+		u, ok := n.directory.FileUsers().Lookup(name)
 		return ok && len(u.Roles) == len(roles)
 	})
 }
@@ -212,7 +213,7 @@ func (n *node) writeRoles(name, yaml string) {
 		n.world.T.Fatal(err)
 	}
 	n.eventually(func() bool {
-		_, ok := n.directory.fileRoles.Current().Lookup(name)
+		_, ok := n.directory.FileRoles().Lookup(name)
 		return ok
 	})
 }

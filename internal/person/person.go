@@ -115,3 +115,8 @@ func (c *Claims) Check() error {
 	}
 	return nil
 }
+
+// HasName reports whether the name is among the names, in any case.
+func HasName(names []string, name string) bool {
+	return slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
+}

@@ -134,12 +134,12 @@ func (c *calendar) start(w *servicetest.World) {
 		FileUsers: userfile.OpenOn(on, c.config, c.config, quiet),
 		FileRoles: rolefile.OpenOn(on, filepath.Join(c.config, "roles.yml"), quiet),
 		Tokens:    security.TokenService{Enabled: true, Timeout: c.scale.access, LoginLifetime: 8 * time.Hour},
-		Lending: lending.Node{
-			Clock: on.Clock, Record: func(bool) error { return nil },
-			Lease: func() (time.Duration, uint64) { return time.Minute, n.State.Current().Epoch() },
-		},
 	}
-	s, err := security.New(config)
+	lease := lending.Node{
+		Clock: on.Clock, Record: func(bool) error { return nil },
+		Lease: func() (time.Duration, uint64) { return time.Minute, n.State.Current().Epoch() },
+	}
+	s, err := security.New(security.ServiceConfig{Config: config, Lending: lease})
 	c.must(err)
 	a := admin.New(admin.Config{Security: s, Peers: n.Peers, State: n.State, PasswordHashing: hashing, Now: c.now, Logger: quiet,
 		Stats: func() (none admin.NodeStats) { return none }, Certificates: func() (none admin.NodeCertificates) { return none }})

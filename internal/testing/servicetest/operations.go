@@ -3,7 +3,9 @@ package servicetest
 import (
 	"context"
 	"io"
+	"maps"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,35 +19,39 @@ type Operation[Caller any] struct {
 	Call func(ctx context.Context, who Caller) error
 }
 
-// Operations returns all operations of a service. A method that does not take a context and
-// the caller first must be in withoutCaller, with the reason.
-func Operations[Caller any](t testing.TB, service any, withoutCaller map[string]string) (operations []Operation[Caller]) {
+// Operations returns all operations of the services. A method that does not take a context and the caller first must
+// be in withoutCaller, with the reason.
+func Operations[Caller any](t testing.TB, withoutCaller map[string]string, services ...any) (operations []Operation[Caller]) {
 	t.Helper()
-	s, without := reflect.ValueOf(service), 0
-	for m := range s.Type().NumMethod() {
-		name, method := s.Type().Method(m).Name, s.Method(m)
-		in := method.Type()
-		if in.NumIn() < 2 || in.In(0) != reflect.TypeFor[context.Context]() || in.In(1) != reflect.TypeFor[Caller]() {
-			if _, ok := withoutCaller[name]; !ok {
-				t.Errorf("%s does not take a context and the caller first: change that, or say why in the list of methods without a caller", name)
+	unseen := maps.Clone(withoutCaller)
+	for _, service := range services {
+		for m, method := range reflect.ValueOf(service).Methods() {
+			in := method.Type()
+			if in.NumIn() >= 2 && in.In(0) == reflect.TypeFor[context.Context]() && in.In(1) == reflect.TypeFor[Caller]() {
+				operations = append(operations, Operation[Caller]{m.Name, callWithZeros[Caller](method)})
+			} else if _, excused := withoutCaller[m.Name]; excused {
+				delete(unseen, m.Name)
+			} else {
+				t.Errorf("%T.%s does not take a context and the caller first: change that, or say why in the list of methods without a caller", service, m.Name)
 			}
-			without++
-			continue
 		}
-		operations = append(operations, Operation[Caller]{name, func(ctx context.Context, who Caller) error {
-			args := []reflect.Value{reflect.ValueOf(ctx), reflect.ValueOf(who)}
-			for i := 2; i < in.NumIn(); i++ {
-				args = append(args, zero(in.In(i)))
-			}
-			results := method.Call(args)
-			err, _ := results[len(results)-1].Interface().(error)
-			return err
-		}})
 	}
-	if without != len(withoutCaller) {
-		t.Errorf("%d methods have no caller, and the list has %d", without, len(withoutCaller))
+	if len(unseen) > 0 {
+		t.Errorf("no service has %v: remove them from the list of methods without a caller", slices.Sorted(maps.Keys(unseen)))
 	}
 	return operations
+}
+
+func callWithZeros[Caller any](method reflect.Value) func(context.Context, Caller) error {
+	return func(ctx context.Context, who Caller) error {
+		args := []reflect.Value{reflect.ValueOf(ctx), reflect.ValueOf(who)}
+		for i := 2; i < method.Type().NumIn(); i++ {
+			args = append(args, zero(method.Type().In(i)))
+		}
+		results := method.Call(args)
+		err, _ := results[len(results)-1].Interface().(error)
+		return err
+	}
 }
 
 // zero returns the zero value, except that a struct has an empty io.Reader, and that a record is

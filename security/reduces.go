@@ -1,0 +1,52 @@
+package security
+
+import (
+	"bytes"
+
+	"jeton/fsm"
+	"jeton/internal/resource"
+	"jeton/internal/rolemapping"
+	"jeton/security/account"
+	"jeton/security/internal/reduction"
+	"jeton/security/internal/stored"
+	"jeton/security/service"
+	"jeton/security/trust"
+)
+
+// reduces reports whether the settings only take away rights that the previous settings gave.
+func reduces(kind *resource.Kind, settings, previous resource.Settings) bool {
+	// The functions for accounts and trusts judge only the original fields, so the added fields must stay as they are.
+	sameAdded := func() bool { return bytes.Equal(stored.Added(kind, settings).JSON, stored.Added(kind, previous).JSON) }
+	switch kind {
+	case resource.Services:
+		return reduction.NarrowsService(*previous.(*service.Service), *settings.(*service.Service))
+	case resource.RoleMappings:
+		return reduction.NarrowsMapping(previous.(*rolemapping.Mapping), settings.(*rolemapping.Mapping))
+	case resource.Accounts:
+		return reducesAccount(settings, previous) && sameAdded()
+	case resource.Trusts:
+		return reducesTrust(settings, previous) && sameAdded()
+	}
+	return false
+}
+
+// reducesAccount recognises settings that disable an account or remove roles, and give nothing.
+func reducesAccount(settings, previous resource.Settings) bool {
+	a, known := settings.(*account.Settings), previous.(*account.Settings)
+	return reduction.Within(a.Roles, known.Roles) && (!a.Enabled || known.Enabled && !reduction.Within(known.Roles, a.Roles))
+}
+
+// reducesTrust recognises settings that admit no other JWT than the trust does, to no other role.
+func reducesTrust(settings, previous resource.Settings) bool {
+	t, known := settings.(*trust.Trust), previous.(*trust.Trust)
+	return t.Issuer == known.Issuer && (t.SingleUse || !known.SingleUse) && reduction.AdmitsNoMore(t.Claims, known.Claims) &&
+		reduction.WithinLimit(t.Roles, known.Roles)
+}
+
+// issuerOf returns the settings of a trust's issuer, which cannot be deleted before its trusts.
+func issuerOf(state *fsm.State, name string) trust.Issuer {
+	if issuer, there := state.Issuer(name); there {
+		return stored.IssuerSource(issuer)
+	}
+	return trust.Issuer{}
+}
