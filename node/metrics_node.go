@@ -73,7 +73,7 @@ func (r reading) guardLeases() (n float64) {
 func (a *adapter) reading() reading {
 	state := a.state.Current()
 	r := reading{index: state.Index(), settings: clustersettings.AuthOf(state), level: state.Level()}
-	r.shedSource, r.shedNode = a.security.Sheds()
+	r.shedSource, r.shedNode = a.security.Verifier().Sheds()
 	r.guards = a.security.Lender().Status()
 	if counted := a.expiring.Load(); counted != nil {
 		r.expiring = *counted

@@ -215,7 +215,7 @@ func TestAccountsAreListedByType(t *testing.T) {
 	if _, err := here.PutServiceAccount(t.Context(), joe, "apps", "worker", AccountSettings{Roles: []string{"watcher"}}); err != nil {
 		t.Fatal(err)
 	}
-	now := here.now().UnixMilli()
+	now := here.Now().UnixMilli()
 	own := ServiceAccount{
 		Principal: worker, Type: UserManaged, AccountSettings: AccountSettings{Roles: []string{"watcher"}},
 		CreatedBy: &Author{"elastic", "reserved", "reserved"}, CreatedAt: now,

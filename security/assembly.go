@@ -7,6 +7,7 @@ import (
 	"jeton/internal/lending"
 	"jeton/internal/person"
 	"jeton/security/internal/issuerkeys"
+	"jeton/security/internal/slowhash"
 )
 
 // ServiceConfig is what a Service needs.
@@ -61,3 +62,6 @@ type KeySource = issuerkeys.KeySource
 
 // Directory returns the node's users, accounts and roles.
 func (s *Service) Directory() *directory { return s.directory }
+
+// Verifier returns what computes slow hashes.
+func (s *Service) Verifier() *slowhash.Verifier { return s.verifier }

@@ -106,7 +106,7 @@ func TestAnAudienceThatOnlyResemblesAListedOneIsRefused(t *testing.T) {
 		orders, orders + "/MCP", orders + "/mcp//", orders + "/mcp/x", orders + "/./mcp", orders + "/%6dcp", orders + "/mcp?x", orders + "/mcp#",
 		orders + ":8443/mcp", "http://orders.example/mcp", "https://user@orders.example/mcp", "urn:Orders", "urn:orders/",
 	} {
-		expectCode(t, second(n.CreateAccessTokenFor(t.Context(), worker, AccessRequest{Audiences: []string{requested}})), invalidTarget, "oauth.audiences")
+		expectCode(t, second(n.CreateAccessTokenFor(t.Context(), worker, AccessRequest{Audiences: []string{requested}})), "invalid_target", "oauth.audiences")
 	}
 }
 

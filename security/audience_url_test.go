@@ -13,10 +13,7 @@ func TestATokenOfAnEarlierReleaseForAServicesURLOpensOnlyThatService(t *testing.
 	n.putOrdersAt(orders)
 	owner := n.worker(nil)
 	owner.Audiences = []string{"", orders}
-	issued, err := n.issue(t.Context(), n.AsNode(), clientOf(owner), owner, false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	issued := n.storeAccessToken(owner)
 	n.expectAcceptedAt(issued, orders, "named service")
 	if who, active := n.introspect(issued.AccessToken); !active || len(who.Audiences) != 1 {
 		t.Errorf("active %t for %q", active, who.Audiences)

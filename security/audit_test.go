@@ -139,7 +139,7 @@ func TestEveryKindOfChangeIsAuditedWithItsUser(t *testing.T) {
 func TestWithoutAnAuditLogNoEventsAreCreated(t *testing.T) {
 	n := oneNode(t)
 	b := presented(n.create("token1"))
-	n.audit.auditor = nil
+	n.SetAuditor(nil)
 	off := testing.AllocsPerRun(100, func() { _, _ = n.Authenticate(t.Context(), b, "") })
 	direct := testing.AllocsPerRun(100, func() { _, _ = n.Identify(t.Context(), b) })
 	if off != direct {

@@ -24,12 +24,12 @@ func (a slowAuditor) Record(e audit.Event) {
 func TestDescribingAChangeDoesNotHoldUpTheState(t *testing.T) {
 	n := oneNode(t)
 	n.Audited.Recorded()
-	n.audit.auditor = slowAuditor{n.audit.auditor, func() {
+	n.SetAuditor(slowAuditor{n.Audited, func() {
 		testkit.Eventually(t, "the role in the state", func() bool {
 			_, applied := n.state.Current().Role("reader")
 			return applied
 		})
-	}}
+	}})
 	n.role("reader", "monitor")
 	if events := n.Audited.Recorded(); len(events) != 1 {
 		t.Errorf("the proposal has ended with the events %q, want one", events)

@@ -167,14 +167,17 @@ func expectServiceIdentity(t *testing.T, who Identity, ref *TokenRef) {
 	}
 }
 
-// expectIdentity compares all that an identity shows.
+// expectIdentity compares what callers see of two identities, apart from Issued.
 func expectIdentity(t *testing.T, got, want Identity) {
 	t.Helper()
-	got.privileges, got.missing, got.secret, got.userID = nil, nil, nil, ""
-	got.credential, got.directory, got.judgedIn, got.serviceToken = nil, nil, nil, nil
 	got.Issued = 0
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("identity\n%+v, want\n%+v", got, want)
+	for field, value := range reflect.ValueOf(got).Fields() {
+		if wanted := reflect.ValueOf(want).FieldByIndex(field.Index); field.IsExported() && !reflect.DeepEqual(value.Interface(), wanted.Interface()) {
+			t.Errorf("the identity's %s is %+v, want %+v", field.Name, value, wanted)
+		}
+	}
+	if got.RoleLimit() != nil {
+		t.Errorf("the identity is limited to the roles %v", got.RoleLimit())
 	}
 }
 

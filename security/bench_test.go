@@ -91,7 +91,7 @@ func BenchmarkAudit(b *testing.B) {
 			n := oneNode(b)
 			header := presented(n.create("token1"))
 			if !c.off {
-				n.audit.auditor = openedAudit(b, c.names)
+				n.SetAuditor(openedAudit(b, c.names))
 			}
 			b.ReportAllocs()
 			for b.Loop() {

@@ -126,7 +126,7 @@ func TestAnotherTeamsRulesDoNotMakeAnAccountsResponseLarge(t *testing.T) {
 
 // loseGuards records that this node has lost the sessions of guards with an outage time.
 func (n *node) loseGuards(service string, count int) {
-	now, id := n.now().UnixMilli(), n.Member.ID
+	now, id := n.Now().UnixMilli(), n.Member.ID
 	for i := range count {
 		guard := fsm.OutageGuard{Key: fmt.Sprintf("%s/%020d", service, i), Service: service, Node: id, Outage: time.Hour.Milliseconds(), Vanished: now}
 		n.propose(&fsm.NoteOutages{Node: fsm.OutageNode{ID: id, Horizon: now}, Now: now, Guard: &guard})

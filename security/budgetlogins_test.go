@@ -129,7 +129,7 @@ func TestTheLoginsOfADeletedAccountCountUntilTheyExpire(t *testing.T) {
 func TestUsedJWTsCountForTheirAccountUntilTenMinutesAfterTheyExpire(t *testing.T) {
 	p := github(t)
 	p.trust(fsm.Trust{SingleUse: true}, "repository_id=42")
-	p.n.accessTokenFor(p.Sign(p.job().With("exp", p.n.now().Add(time.Hour).Unix())), "")
+	p.n.accessTokenFor(p.Sign(p.job().With("exp", p.n.Now().Add(time.Hour).Unix())), "")
 
 	p.n.world.Later(time.Hour + 9*time.Minute)
 	expectPermitted(t, second(p.n.Purge(t.Context())))
@@ -151,7 +151,7 @@ func TestARefusedLoginDoesNotReadTheOtherAccounts(t *testing.T) {
 
 	// A node finds the largest account once a second, so a new one is unknown until then.
 	owner := fsm.Owner{Username: "shop/larger", Realm: realmServiceAccount.Name}
-	n.propose(&fsm.CreateOAuthToken{Token: fsm.OAuthToken{ID: "large", Owner: owner, Roles: numbered("%d", 50_000), Until: n.now().Add(time.Hour).UnixMilli()}})
+	n.propose(&fsm.CreateOAuthToken{Token: fsm.OAuthToken{ID: "large", Owner: owner, Roles: numbered("%d", 50_000), Until: n.Now().Add(time.Hour).UnixMilli()}})
 	testkit.WantError(t, web(0), "the largest account is [shop/web]")
 	n.world.Later(time.Second)
 	if err := web(0); err == nil || strings.Contains(err.Error(), "largest account is") {

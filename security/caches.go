@@ -117,9 +117,3 @@ func (s *Core) clearLocalCache(body []byte) error {
 	}
 	return nil
 }
-
-// Sheds returns how many requests got ErrOverloaded because too many secrets waited to be
-// hashed: from the same source, or on the whole node.
-func (s *Core) Sheds() (source, node uint64) {
-	return s.verifier.Sheds()
-}

@@ -70,9 +70,9 @@ func TestARotationDoesNotMakeATokenRenewableAgain(t *testing.T) {
 
 func TestTheDefaultIssuerDoesNotReplaceOneThatWasSetMeanwhile(t *testing.T) {
 	n := oneNode(t)
-	n.recordsService.defaultIssuer = "https://node0:9200"
+	n.SetDefaultIssuer("https://node0:9200")
 	n.overtake(func() { n.propose(&fsm.PutSettings{Issuer: new("https://jeton.example")}) })
-	err := nameCluster(t.Context(), &change{s: n.recordsService, target: live{n.recordsService}, perm: n.AsNode()}, n.state.Current())
+	err := n.NameCluster(t.Context())
 	if issuer := n.state.Current().TokenSettings().Issuer; err != nil || issuer != "https://jeton.example" {
 		t.Errorf("the issuer is %s: %v", issuer, err)
 	}

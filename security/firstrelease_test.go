@@ -11,9 +11,9 @@ import (
 // unboundToken stores an access token with the owner's details as the first release wrote them,
 // and returns a function that authenticates with it.
 func (n *node) unboundToken(name string, realm Realm, details string) func() (Identity, error) {
-	pair := token.NewPair(n.now())
+	pair := token.NewPair(n.Now())
 	owner := fsm.Owner{Username: name, Realm: realm.Name, Details: []byte(details)}
-	n.propose(&fsm.CreateOAuthToken{Token: n.ledger.RecordOf(pair, owner, fsm.Client{Username: name, Realm: realm.Name}, n.tokenService.Timeout)})
+	n.propose(&fsm.CreateOAuthToken{Token: n.recordOf(pair, owner, fsm.Client{Username: name, Realm: realm.Name})})
 	return func() (Identity, error) { return n.AuthenticateSession(n.world.T.Context(), pair.Access) }
 }
 

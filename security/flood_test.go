@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/internal/replica"
 	"jeton/security/token"
 )
 
@@ -37,7 +36,7 @@ func TestOnlyUnknownTokensAreThrottledAndOnlyInAFlood(t *testing.T) {
 	access := n.grant(n.user(asker, "tokens"), clientCredentials())
 	previous := kibana(n)
 	rotated(n, time.Hour)
-	n.audit.auditor = nil
+	n.SetAuditor(nil)
 	for _, c := range []struct {
 		name, authorization string
 		unknown             bool
@@ -53,7 +52,7 @@ func TestOnlyUnknownTokensAreThrottledAndOnlyInAFlood(t *testing.T) {
 		{"wrong access token", "Bearer " + withAnotherSecret(t, access.AccessToken), true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			n.replica = replica.New(n.Log, n.State, time.Second, reportRead) // each bubble's clock starts anew
+			n.ResetReplica(n.Log) // each bubble's clock starts anew
 			for _, flood := range []bool{false, true} {
 				if flood {
 					n.flood()

@@ -96,7 +96,7 @@ func TestAnAccessTokenPassesAGatewayAsItsAccount(t *testing.T) {
 	n := oneNode(t)
 	n.account(true)
 	worker := n.expectAccepted(presented(n.createOwn("token1", TokenOptions{})))
-	access := n.expectAccepted(n.issueTo(worker))
+	access := n.expectAccepted(accessOf(n.storeAccessToken(worker)))
 	who, err := n.AuthorizeGateway(t.Context(), access, requires(RequireAccount, worker.Username))
 	if err != nil || who.Username != "apps/worker" || who.Token.Name != "token1" {
 		t.Errorf("%s %v, %v", who.Username, who.Token, err)

@@ -96,7 +96,7 @@ func TestOnlyTheServiceWithTooManyExpiredTokensLosesStreams(t *testing.T) {
 	s.add("ads/feed", 10)
 	s.open[ordersName] = slices.Concat(s.open["shop/cart"], s.open["ads/feed"])
 	// Large tokens reach the bound sooner.
-	s.worker.limit = numbered(strings.Repeat("r", 400)+"%d", 100)
+	s.worker = s.directory.narrowed(s.State.Current(), s.worker, numbered(strings.Repeat("r", 400)+"%d", 100))
 	for range 8 {
 		s.add(ordersName, 20)
 		s.outliveTokens()

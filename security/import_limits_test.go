@@ -29,7 +29,7 @@ func TestAnImportedKeyIsNarrowedToItsRoles(t *testing.T) {
 
 func TestASecondImportDropsNoLimitSilently(t *testing.T) {
 	n := withAccounts(t, "shop/api")
-	inDays := func(days int) int64 { return n.now().Add(time.Duration(days) * 24 * time.Hour).UnixMilli() }
+	inDays := func(days int) int64 { return n.Now().Add(time.Duration(days) * 24 * time.Hour).UnixMilli() }
 	unlimited, limited := keyOf("shop/api", "unlimited", oldKey), keyOf("shop/api", "limited", oldKey+"2")
 	limited.Expires, limited.Roles = inDays(10), &[]string{"a", "b"}
 	expectImport(t, n, elastic, "2 0 0", unlimited, limited)

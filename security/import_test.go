@@ -110,7 +110,7 @@ func TestARevokedKeyDoesNotReviveUnderAnotherName(t *testing.T) {
 func TestAnImportThatARevocationOvertakesRevivesNothing(t *testing.T) {
 	n := withAccounts(t, "shop/api")
 	r := keyfile.Request{Keys: []keyfile.Key{keyOf("shop/api", "a", oldKey)}}
-	slow, _ := n.planImport(t.Context(), n.state.Current(), elastic, r)
+	slow := n.PlanImport(t.Context(), elastic, r)
 	expectImport(t, n, elastic, "1 0 0", r.Keys...)
 	n.revokeValue(elastic, oldKey)
 	_, _, err := n.AsNode().Propose(t.Context(), slow)

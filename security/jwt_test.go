@@ -13,7 +13,6 @@ import (
 	"jeton/fsm"
 	"jeton/internal/testing/testissuer"
 	"jeton/security/audit"
-	"jeton/security/internal/jwtverify"
 	"jeton/security/token"
 	"jeton/security/workload"
 )
@@ -253,7 +252,7 @@ func TestOfSeveralTrustsTheOneWithTheScopeOrTheMostRolesAdmits(t *testing.T) {
 	p.trust(fsm.Trust{Name: "b", Roles: []string{"write"}}, "repository_id=42")
 	p.n.admits(jwt, "apps/deploy a [read]")
 	p.n.admits(p.n.accessTokenFor(jwt, "", "write"), "apps/deploy b [write]")
-	if _, err := p.n.exchangeJWT(jwt, "", "read", "write"); err == nil || !strings.HasPrefix(err.Error(), invalidScope) {
+	if _, err := p.n.exchangeJWT(jwt, "", "read", "write"); err == nil || !strings.HasPrefix(err.Error(), "invalid_scope") {
 		t.Errorf("a scope that no trust has: %v", err)
 	}
 	p.trust(fsm.Trust{}, "repository_id=42")
@@ -326,7 +325,7 @@ func TestTheLimitOfAccessTokensCountsForEachJWT(t *testing.T) {
 	p := github(t)
 	p.trust(fsm.Trust{}, "repository_id=42")
 	jwt := p.Sign(p.job())
-	for range maxTokensOfSecret {
+	for range 1000 {
 		if _, err := p.n.ExchangeJWT(t.Context(), Assertion{JWT: token.SecretFrom(jwt)}, AccessRequest{}); err != nil {
 			t.Fatal(err)
 		}
@@ -344,10 +343,10 @@ func TestFetchedKeysAreRefreshedForAnUnknownKidAndRefusedWhenStale(t *testing.T)
 	issuer, _ := p.n.state.Current().Issuer(p.name)
 	p.apply(&fsm.SetIssuerKeys{Name: p.name, ID: issuer.ID, Version: issuer.Version, Keys: p.stored(p.JWKS()), Now: p.n.world.Now.UnixMilli()})
 	var asked []string
-	p.n.jwts = jwtverify.New(p.n.replica, &p.n.directory.issuers, p.n.verifier, func(issuer string) bool {
+	p.n.ResetJWTs(func(issuer string) bool {
 		asked = append(asked, issuer)
 		return true
-	}, p.n.now)
+	})
 	p.n.admits(p.Sign(p.job()), asDeploy)
 	p.n.turnsAway(p.SignAs("next", p.job()), "retry in a few seconds")
 	if !slices.Equal(asked, []string{p.name}) {
@@ -369,7 +368,7 @@ func TestTheUseOfATrustIsRecordedAndAudited(t *testing.T) {
 	p := github(t)
 	p.trust(fsm.Trust{}, "repository_id=42")
 	recorded := &authentications{Auditor: p.n.Audited}
-	p.n.audit.auditor = recorded
+	p.n.SetAuditor(recorded)
 	job := p.job().With("sub", "the job")
 	p.n.admits(p.Sign(job), asDeploy)
 	other, unsigned, state := p.Sign(job.With("repository_id", "43")), p.SignWithOtherKey(job), p.n.state.Current()
@@ -460,7 +459,7 @@ func BenchmarkLoginByTrusts(b *testing.B) {
 				}
 				jwt := p.Sign(p.job())
 				login := func() {
-					p.n.jwts = jwtverify.New(p.n.replica, &p.n.directory.issuers, p.n.verifier, p.n.keys.UnknownKey, p.n.now) // with an empty cache
+					p.n.ResetJWTs(nil) // with an empty cache
 					p.n.admits(jwt, "apps/deploy t0 [read write]")
 				}
 				login()

@@ -73,7 +73,7 @@ func TestViewsChangeNoResultWhileTrustsAndRolesChange(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		p, random := crowded(t, "near-misses", 200), rand.New(rand.NewPCG(1, 2))
-		jwt, withViews := p.Sign(p.job()), p.n.directory.trusts
+		jwt, withViews := p.Sign(p.job()), *p.n.directory.TrustIndex()
 		for range 300 {
 			account, name := []string{"apps/deploy", "apps/other"}[random.IntN(2)], []string{"main", "second"}[random.IntN(2)]
 			roles := [][]string{nil, {"read"}, {"write"}, {"read", "write"}}[random.IntN(4)]
@@ -83,9 +83,9 @@ func TestViewsChangeNoResultWhileTrustsAndRolesChange(t *testing.T) {
 				p.trust(fsm.Trust{Account: account, Name: name, Roles: roles, SingleUse: random.IntN(4) == 0}, fmt.Sprint("repository_id=", 42+random.IntN(2)))
 			}
 			for name, gateway := range gatewaysOfDeploy {
-				p.n.directory.trusts = withViews
+				*p.n.directory.TrustIndex() = withViews
 				got := p.atGateway(jwt, gateway)
-				p.n.directory.trusts = new(trustindex.Index) // its first search uses no view
+				*p.n.directory.TrustIndex() = new(trustindex.Index) // its first search uses no view
 				if want := p.atGateway(jwt, gateway); got != want {
 					t.Fatalf("%s: %q with views, and %q without", name, got, want)
 				}
@@ -128,7 +128,7 @@ func TestInspectingAJWTSearchesTheTrustsOnlyOnce(t *testing.T) {
 	}
 	p.trust(fsm.Trust{}, "repository_id=42")
 	f, err := p.n.InspectValue(t.Context(), elastic, token.SecretFrom(p.Sign(p.job())))
-	searched := !reflect.ValueOf(p.n.directory.trusts).Elem().IsZero()
+	searched := !reflect.ValueOf(*p.n.directory.TrustIndex()).Elem().IsZero()
 	if err != nil || f.Owner != "apps/deploy" || !f.Active || searched {
 		t.Errorf("got %+v, %v, and the index was searched: %t", f, err, searched)
 	}

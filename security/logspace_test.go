@@ -15,8 +15,7 @@ import (
 )
 
 func TestAnOverdueSnapshotRefusesOnlyStatisticsAndLargeEntries(t *testing.T) {
-	space, team := oneNode(t).proposer.space, budget.Change{Owners: []string{"shop/web"}}
-	space.overdue = func() bool { return true }
+	n, team := oneNode(t), budget.Change{Owners: []string{"shop/web"}}
 	for _, c := range []struct {
 		command fsm.Command
 		change  budget.Change
@@ -31,7 +30,7 @@ func TestAnOverdueSnapshotRefusesOnlyStatisticsAndLargeEntries(t *testing.T) {
 		{new(fsm.StageRestore), budget.Change{}, fsm.MaxEntry, false},
 		{new(fsm.PurgeExpired), budget.Change{}, fsm.MaxEntry, false},
 	} {
-		err := space.check(c.command, c.change, space.isLarge(c.command, c.change, c.size))
+		err := n.CheckWhileOverdue(c.command, c.change, c.size)
 		if _, refused := errors.AsType[*diskspace.Error](err); refused != c.refused {
 			t.Errorf("%s of %d bytes for %v: %v", fsm.NameOf(c.command), c.size, c.change.Owners, err)
 		}

@@ -109,7 +109,7 @@ func expectNoGrant[E error](n *node, who Identity, r TokenRequest, want E) {
 // issueTo returns an access token that was created with the caller's secret.
 func (n *node) issueTo(who Identity) (authorization string) {
 	n.world.T.Helper()
-	i, err := n.issue(n.world.T.Context(), n.AsNode(), clientOf(who), who, false)
+	i, err := n.Issue(n.world.T.Context(), who)
 	if err != nil {
 		n.world.T.Fatal(err)
 	}
@@ -349,7 +349,7 @@ func TestAnAccessTokenOfAServiceAccountKeepsItsTokensName(t *testing.T) {
 	if who.Username != "elastic/kibana" || !who.ServiceAccount || who.Type != TypeToken || !reflect.DeepEqual(who.Token, kibana.Token) {
 		t.Errorf("%+v", who)
 	}
-	if !reflect.DeepEqual(who.privileges, kibana.privileges) {
+	if !reflect.DeepEqual(who.Privileges(), kibana.Privileges()) {
 		t.Error("it may other things than the account")
 	}
 }

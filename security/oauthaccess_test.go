@@ -189,7 +189,7 @@ func TestATokenEndsWithItsOwnerAndItsSecret(t *testing.T) {
 			if _, err := userfile.Delete(n.dir, "filer"); err != nil {
 				n.world.T.Fatal(err)
 			}
-			n.eventually(func() bool { _, there := n.directory.fileUsers.Current().Lookup("filer"); return !there })
+			n.eventually(func() bool { _, there := n.directory.FileUsers().Lookup("filer"); return !there })
 		}, false},
 		{"nothing happens to a file user", fileUser, func(*node) {}, true},
 
@@ -256,11 +256,11 @@ func expectNoMore(n *node, access string) {
 func TestAFileUsersTokenIsValidWhereTheFileHasTheUser(t *testing.T) {
 	nodes := tokenNodes(t, 3)
 	nodes[0].fileUser("filer", "secret of filer", "tokens")
-	here, _ := nodes[0].directory.fileUsers.Current().Lookup("filer")
+	here, _ := nodes[0].directory.FileUsers().Lookup("filer")
 	if _, err := userfile.Add(nodes[1].dir, "filer", here.Hash, []string{"viewers"}); err != nil {
 		t.Fatal(err)
 	}
-	nodes[1].eventually(func() bool { u, _ := nodes[1].directory.fileUsers.Current().Lookup("filer"); return len(u.Roles) == 1 })
+	nodes[1].eventually(func() bool { u, _ := nodes[1].directory.FileUsers().Lookup("filer"); return len(u.Roles) == 1 })
 	nodes[2].fileUser("filer", "secret of filer", "tokens") // of another salt
 
 	i := nodes[0].grant(nodes[0].native(asker), passwordGrant("filer"))

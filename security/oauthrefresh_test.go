@@ -181,7 +181,8 @@ func TestOnlyTheClientOfATokenCanRefreshIt(t *testing.T) {
 	refresh := n.grant(client, passwordGrant(owner)).RefreshToken
 	n.fileUser("filer", "secret of filer", "tokens")
 	filer := n.expectAccepted(basic("filer", "secret of filer"))
-	for _, other := range []Identity{elastic, filer, {Username: asker, Realm: realmFile, privileges: client.privileges}} {
+	namesake := n.directory.withRoles(n.State.Current(), Identity{Username: asker, Realm: realmFile, Roles: client.Roles})
+	for _, other := range []Identity{elastic, filer, namesake} {
 		expectNoGrant(n, other, refreshGrant(refresh), refused("tokens must be refreshed by the creating client"))
 	}
 	n.grant(client, refreshGrant(refresh))

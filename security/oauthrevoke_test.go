@@ -41,9 +41,9 @@ func (n *node) refreshLikeAnOlderRelease(_ Identity, r TokenRequest) IssuedToken
 	}
 	n.propose(&fsm.RefreshOAuthToken{
 		ID: old.ID, Refresh: old.Refresh, Client: old.Client, Now: n.world.Now.UnixMilli() - 1,
-		New: n.ledger.RecordOf(pair, old.Owner, old.Client, n.tokenService.Timeout), Sealed: fsm.Sensitive(sealed),
+		New: n.recordOf(pair, old.Owner, old.Client), Sealed: fsm.Sensitive(sealed),
 	})
-	return issued(pair, Identity{}, accessLife)
+	return IssuedToken{AccessToken: pair.Access.Reveal(), RefreshToken: pair.Refresh.Reveal(), ExpiresIn: accessLife}
 }
 
 func TestRevokingAnyRefreshTokenEndsItsWholeGrantAndNoOther(t *testing.T) {
@@ -150,5 +150,5 @@ func TestAScopeThatNamesAMissingRoleSaysSo(t *testing.T) {
 	n := oneNode(t)
 	n.account(true, "lost")
 	_, err := n.CreateAccessTokenFor(t.Context(), n.expectAccepted(presented(n.createOwn("token1", TokenOptions{}))), AccessRequest{Scope: []string{"lost"}})
-	expectError(t, err, &GrantError{invalidScope, "service account [apps/worker] has the role [lost], but that role does not exist: create it"})
+	expectError(t, err, &GrantError{"invalid_scope", "service account [apps/worker] has the role [lost], but that role does not exist: create it"})
 }

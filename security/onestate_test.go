@@ -61,7 +61,7 @@ func TestARevokedCredentialDoesNotGetLaterRoles(t *testing.T) {
 			if err != nil || answer.HasAll {
 				t.Errorf("has privileges: %+v, %v", answer, err)
 			}
-			if other, err := n.authenticator.runAs(t.Context(), who, asker); err != nil || other.deniedRunAs != asker {
+			if other, err := n.RunAs(t.Context(), who, asker); err != nil || other.DeniedRunAs() != asker {
 				t.Errorf("runs as [%s], %v", other.Username, err)
 			}
 		})
@@ -108,7 +108,7 @@ func TestRunAsCannotBeChained(t *testing.T) {
 		"an access token of who runs as one": accessOf(n.grant(both, clientCredentials())),
 	} {
 		who, err := n.Authenticate(t.Context(), header, asker)
-		if err != nil || who.deniedRunAs != asker {
+		if err != nil || who.DeniedRunAs() != asker {
 			t.Errorf("%s runs as [%s], %v", name, who.Username, err)
 		}
 	}
@@ -147,7 +147,7 @@ func (n *node) fileUserIsGone(name string) {
 		n.world.T.Fatal(err)
 	}
 	n.eventually(func() bool {
-		_, ok := n.directory.fileUsers.Current().Lookup(name)
+		_, ok := n.directory.FileUsers().Lookup(name)
 		return !ok
 	})
 }

@@ -11,7 +11,7 @@ func TestTheUsualOwnerIsReadWithoutJSON(t *testing.T) {
 	n.account(true)
 	worker := n.expectAccepted(presented(n.createOwn("token1", TokenOptions{})))
 	owner, err := ownerOf(worker)
-	if name, digest, ok := serviceTokenIn(owner.Details); err != nil || !ok || name != "token1" || digest != digestOf(*worker.secret) {
+	if name, digest, ok := serviceTokenIn(owner.Details); err != nil || !ok || name != "token1" || digest != worker.SecretDigest() {
 		t.Errorf("%s is read as %q %q %t, %v", owner.Details, name, digest, ok, err)
 	}
 	longer := string(owner.Details[:len(owner.Details)-1]) + `,"more":"x"}`

@@ -71,8 +71,7 @@ func TestUsersCanChangeOnlyTheirOwnPassword(t *testing.T) {
 	other.RunBy = &Authenticated{Username: "alice", Realm: realmNative}
 	byToken := bob
 	byToken.Type = TypeToken
-	denied := bob
-	denied.deniedRunAs = "alice"
+	denied := n.refusedToRunAs("bob", "alice")
 	fleet := fleetServer(t)
 	for name, c := range map[string]struct {
 		who  Identity
@@ -347,4 +346,14 @@ func TestEveryRefusedUserCostsOneHash(t *testing.T) {
 			t.Errorf("%s: %d hashes", name, hashed)
 		}
 	}
+}
+
+// refusedToRunAs returns a user from node.user who has asked to run as somebody else, but may not.
+func (n *node) refusedToRunAs(name, other string) Identity {
+	n.world.T.Helper()
+	who, err := n.Authenticate(n.world.T.Context(), basic(name, "secret of "+name), other)
+	if err != nil || who.Username != name {
+		n.world.T.Fatalf("%s runs as %s: %v", name, who.Username, err)
+	}
+	return who
 }

@@ -50,7 +50,7 @@ func TestWhoIsTakenForADisabledPerson(t *testing.T) {
 			n.noError(second(n.DeletePerson(n.request(), elastic, disabled.Principal())))
 			n.noError(second(n.SetPersonEnabled(n.request(), elastic, disabled.Principal(), false)))
 
-			n.ssoService.provider = person.Provider{Issuer: newcomer.Issuer, ClientID: newcomer.ClientID}
+			n.SetProvider(person.Provider{Issuer: newcomer.Issuer, ClientID: newcomer.ClientID})
 			_, err := n.SignIn(n.request(), newcomer)
 			if _, refused := errors.AsType[*SignInError](err); refused != c.refused {
 				t.Errorf("the sign-in: %v", err)

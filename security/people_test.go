@@ -13,7 +13,7 @@ func TestASignInThatIsRepeatedAfterAnUnknownOutcomeIsARevocation(t *testing.T) {
 	n, fewer := withPeople(t), claimsOf("ann", "staff")
 	n.login(claimsOf("ann", "admins", "staff"))
 	n.Log.AnswersGetLost = true
-	if err := n.recordSignIn(n.request(), &fewer); !errors.Is(err, ErrOutcomeUnknown) {
+	if _, err := n.SignIn(n.request(), fewer); !errors.Is(err, ErrOutcomeUnknown) {
 		t.Fatal(err)
 	}
 	n.Log.AnswersGetLost, n.Log.Revocations = false, 0

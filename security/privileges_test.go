@@ -57,7 +57,7 @@ func TestCallersCanCheckOnlyTheirOwnPrivileges(t *testing.T) {
 	_, err = n.HasPrivileges(t.Context(), elastic, "bob", asked(nil))
 	expectError(t, err, &ArgumentError{"users may only check the privileges of their own account"})
 
-	bob.deniedRunAs = "alice"
+	bob = n.refusedToRunAs("bob", "alice")
 	for _, who := range []Identity{bob, {}} {
 		_, err = n.HasPrivileges(t.Context(), who, "", asked(nil))
 		expectDenied(t, err, account.ActionHasPrivileges)
@@ -268,7 +268,7 @@ func TestAnUnknownRealmIsReportedByEachNode(t *testing.T) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	here.expectNoHashNeeded(basic(ReservedUser, password))
-	if _, err := here.Topics()[topicClearRealms](t.Context(), []byte("<html>")); err == nil {
+	if _, err := here.Topics()["clear_realm_cache"](t.Context(), []byte("<html>")); err == nil {
 		t.Error("a malformed question was answered")
 	}
 }

@@ -131,15 +131,15 @@ func TestRunAsReturnsTheOtherUser(t *testing.T) {
 	if who = there.as("file-user", "alice", "secret of alice"); who.Realm != realmFile || who.AuthenticationRealm() != realmNative || !who.May(account.ActionHealth) {
 		t.Errorf("%+v", who)
 	}
-	if who = there.as("alice", "alice", "secret of alice"); who.RunBy != nil || who.deniedRunAs != "" {
+	if who = there.as("alice", "alice", "secret of alice"); who.RunBy != nil || who.DeniedRunAs() != "" {
 		t.Errorf("%+v", who)
 	}
-	if who = there.as("kibana", ReservedUser, password); who.deniedRunAs != "kibana" {
+	if who = there.as("kibana", ReservedUser, password); who.DeniedRunAs() != "kibana" {
 		t.Error("a reserved user without a record can be run as")
 	}
 	here.setEnabled("kibana", false)
 	here.setEnabled("kibana", true)
-	if who = there.as("kibana", ReservedUser, password); who.deniedRunAs != "kibana" {
+	if who = there.as("kibana", ReservedUser, password); who.DeniedRunAs() != "kibana" {
 		t.Error("a reserved user without a password can be run as")
 	}
 	if who = there.as("bob", ReservedUser, password); who.Username != "bob" || who.May(account.ActionRemoveNode) {
@@ -174,7 +174,7 @@ func TestALaggingNodeFindsTheRightToRunAs(t *testing.T) {
 	there.catchUpNow()
 	here.user("bob")
 	here.putRole("runner", `{"run_as":["bob"]}`)
-	if who := there.as("bob", "alice", "secret of alice"); who.Username != "bob" || who.deniedRunAs != "" {
+	if who := there.as("bob", "alice", "secret of alice"); who.Username != "bob" || who.DeniedRunAs() != "" {
 		t.Errorf("%+v", who)
 	}
 	there.Log.Failure = ErrNoLeader
@@ -226,6 +226,6 @@ func TestUsersAndRolesAreUsedWhileTheyChange(t *testing.T) {
 
 // mustBe is a native user as the node's state has it.
 func (n *node) mustBe(name string) Identity {
-	who, _ := n.directory.userNamed(n.state.Current(), name)
+	who, _ := n.directory.UserNamed(n.state.Current(), name)
 	return who
 }

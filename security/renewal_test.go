@@ -21,7 +21,8 @@ func TestATokenThatBecomesInvalidDuringItsRenewalIsRefusedWithTheReason(t *testi
 		holder := n.expectAccepted(presented(n.createOwn("token1", TokenOptions{Expiration: time.Hour, Renewable: true})))
 		meanwhile(n)
 		_, err := n.RenewOwnToken(t.Context(), holder, token.HashFast(token.NewSecret()).Text())
-		if got := causeOf(err); got.reason != want || got.tokenName != "token1" {
+		got := causeOf(err)
+		if _, tokenName := got.callerAt(""); got.reason != want || tokenName != "token1" {
 			t.Errorf("%v has the cause %+v, want %s", err, got, want)
 		}
 	}

@@ -78,7 +78,7 @@ func TestRolesThatAreTooExpensiveToCompareAreAnError(t *testing.T) {
 		}
 		return []account.IndexPrivileges{e}
 	}
-	who := Identity{Username: "bob", privileges: account.Roles{{Indices: entry("logs-%d-*"), Cluster: []string{"manage_security"}}}}
+	who := Identity{Username: "bob"}.WithPrivileges(account.Roles{{Indices: entry("logs-%d-*"), Cluster: []string{"manage_security"}}})
 	_, err := n.HasPrivileges(t.Context(), who, "", account.PrivilegesRequest{Index: entry("logs-%d-a")})
 	if refused, ok := errors.AsType[*account.DescriptorError](err); !ok || !strings.Contains(refused.Reason, "split it") {
 		t.Error(err)
@@ -132,7 +132,7 @@ func TestAChangedRoleIsUsedAtOnce(t *testing.T) {
 		t.Error(found, err)
 	}
 	there.catchUpNow()
-	if who := there.expectAccepted(basic("bob", "the password of bob's")); who.May(account.ActionPutUser) || !slices.Equal(who.missing, []string{"changing"}) {
+	if who := there.expectAccepted(basic("bob", "the password of bob's")); who.May(account.ActionPutUser) || !slices.Equal(who.MissingRoles(), []string{"changing"}) {
 		t.Error("bob may what a deleted role has granted")
 	}
 }
@@ -326,8 +326,8 @@ func TestARoleThatThisReleaseCannotReadGrantsNothing(t *testing.T) {
 	n := oneNode(t)
 	n.role("later", "no such privilege")
 	n.expectRoles([]string{"later"}, map[string]string{})
-	if who := n.user("bob", "later"); !slices.Equal(who.missing, []string{"later"}) {
-		t.Errorf("missing are %v", who.missing)
+	if who := n.user("bob", "later"); !slices.Equal(who.MissingRoles(), []string{"later"}) {
+		t.Errorf("missing are %v", who.MissingRoles())
 	}
 	if page, err := n.QueryRoles(t.Context(), elastic, nil); page.Total != 0 || err != nil {
 		t.Errorf("%d roles, %v", page.Total, err)

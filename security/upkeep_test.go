@@ -122,7 +122,7 @@ func TestUsesAreRecordedInLimitedSteps(t *testing.T) {
 	for i := range maxNotedUses + 1 {
 		record := fsm.ServiceToken{Account: fleet, Name: fmt.Sprint("token", i), ID: "id"}
 		n.propose(&fsm.CreateServiceToken{Token: record})
-		n.uses.NoteToken(&record, record.Hash, n.world.Now)
+		n.Uses().NoteToken(&record, record.Hash, n.world.Now)
 	}
 	n.Log.ExpectTrips(maxNotedUses+1, 0)
 	n.noteUses()
@@ -146,7 +146,7 @@ func TestRecordingAUseCostsTheSameHoweverManyArePending(t *testing.T) {
 		return testing.AllocsPerRun(1, func() {
 			n.world.Later(time.Hour)
 			for record := range n.state.Current().ServiceTokens(fleet) {
-				n.uses.NoteToken(&record, record.Hash, n.world.Now)
+				n.Uses().NoteToken(&record, record.Hash, n.world.Now)
 			}
 			n.noteUses()
 		}) / float64(tokens)

@@ -134,11 +134,11 @@ func TestTheHashForUnknownUsersIsOfTheConfiguredKind(t *testing.T) {
 	n.bootstrapWith(n.world.Secret("the password of the new cluster"))
 	user, _ := n.state.Current().User(ReservedUser)
 
-	if !n.authenticator.unknownUser.Slow() {
+	if !n.Decoy().Slow() {
 		t.Error("it is not slow")
 	}
 	const kind = len("{PBKDF2}1000$")
-	if got, want := n.authenticator.unknownUser.Text()[:kind], user.Password.Reveal()[:kind]; got != want {
+	if got, want := n.Decoy().Text()[:kind], user.Password.Reveal()[:kind]; got != want {
 		t.Errorf("an unknown user costs %s, a known one %s", got, want)
 	}
 }
@@ -223,7 +223,7 @@ func TestPuttingAUserAgainReplacesAllButThePassword(t *testing.T) {
 	}
 	here.catchUpNow()
 	again := here.expectAccepted(basic("bob", "the password of bob's"))
-	if again.userID != first.userID || again.Email != nil || len(again.Roles) != 0 || again.May(account.ActionHealth) {
+	if JoinTokenOf(again).UserID != JoinTokenOf(first).UserID || again.Email != nil || len(again.Roles) != 0 || again.May(account.ActionHealth) {
 		t.Errorf("bob is %+v", again)
 	}
 
@@ -245,7 +245,7 @@ func TestARecreatedUserIsAnotherOne(t *testing.T) {
 
 	here.putUser(here.world.bob("the password of bob's", "watcher"))
 	there.catchUpNow()
-	if second := there.expectAccepted(basic("bob", "the password of bob's")); second.userID == first.userID || second.userID == "" {
+	if second := there.expectAccepted(basic("bob", "the password of bob's")); JoinTokenOf(second).UserID == JoinTokenOf(first).UserID || JoinTokenOf(second).UserID == "" {
 		t.Error("the new bob is accepted as the previous one")
 	}
 	// The first user's record must not be found by the second user's name.

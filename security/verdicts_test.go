@@ -73,9 +73,8 @@ func TestASessionOfAnEarlierReleaseKeepsAllButTheRolesOfItsSignIn(t *testing.T) 
 	ann.Other["hd"] = json.RawMessage(`"example.com"`)
 	n.mapping("strong", "superuser", `{"field": {"metadata.oidc(amr)": "mfa"}}`)
 	n.mapping("ours", "editor", `{"field": {"metadata.oidc(hd)": "example.com"}}`)
-	c := *n.signIn(ann).credential.(*personCredential)
-	c.signIn = ""
-	if who, err := n.directory.identify(&c, n.State.Current()); err != nil || !slices.Equal(who.Roles, []string{"editor", "viewer"}) {
+	c := n.signIn(ann).WithoutSignIn()
+	if who, err := n.directory.identify(c, n.State.Current()); err != nil || !slices.Equal(who.Roles, []string{"editor", "viewer"}) {
 		t.Error(who.Roles, err)
 	}
 }
@@ -121,7 +120,7 @@ func BenchmarkPerson(b *testing.B) {
 		})
 		b.Run(fmt.Sprintf("mappings=%d/first", mappings), func(b *testing.B) {
 			for b.Loop() {
-				n.directory.mappings.of(n.State.Current()).judge(&ann, ann.Session())
+				n.directory.RolesFor(n.State.Current(), &ann)
 			}
 		})
 	}

@@ -2,6 +2,7 @@ package security
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"maps"
 	"os"
@@ -15,7 +16,6 @@ import (
 	"jeton/internal/lending"
 	"jeton/internal/testing/servicetest"
 	"jeton/internal/testing/testkit"
-	"jeton/security/account"
 	"jeton/security/rolefile"
 	"jeton/security/token"
 	"jeton/security/tokenfile"
@@ -224,21 +224,21 @@ var (
 	nobody  = Identity{Username: "joe", Roles: []string{"viewer"}}
 )
 
+// superuser and fleetServer have no credential, so they belong to no cluster and stay valid in every test.
 func superuser() Identity {
-	all := account.Superuser()
-	return Identity{
-		Username: ReservedUser, Roles: []string{"superuser"}, Metadata: reservedMetadata,
-		Realm: realmReserved, Type: TypeRealm, privileges: account.Roles{&all},
-	}
+	return new(directory).withRoles(nil, Identity{
+		Username: ReservedUser, Roles: []string{"superuser"}, Metadata: json.RawMessage(`{"_reserved":true}`), Realm: realmReserved, Type: TypeRealm,
+	})
 }
 
 func fleetServer(t testing.TB) Identity {
 	t.Helper()
-	a, ok := account.Lookup("elastic", "fleet-server")
+	who, ok := new(directory).Account(nil, fleet)
 	if !ok {
 		t.Fatal("no account " + fleet)
 	}
-	return builtInIdentity(a, TokenRef{"token1", TokenTypeIndex})
+	who.Token = &TokenRef{"token1", TokenTypeIndex}
+	return who
 }
 
 // expectError checks that err is, as a value, the error that was expected.
@@ -261,11 +261,33 @@ func asTold(err error) error {
 		return err
 	}
 	told := *refused
-	told.cause = cause{}
-	return &told
+	return told.Because(cause{})
 }
 
 // WithSource is WithRequest for a request that has only a Source.
 func withSource(ctx context.Context, source string) context.Context {
 	return WithRequest(ctx, &Request{Source: source})
+}
+
+// recordOf returns the record of an access token, and of the refresh token that comes with it.
+func (n *node) recordOf(pair token.Pair, owner fsm.Owner, client fsm.Client) fsm.OAuthToken {
+	now := n.world.Now
+	return fsm.OAuthToken{
+		ID: pair.ID, Access: fsm.Sensitive(token.HashOAuth(pair.Access)), Refresh: fsm.Sensitive(token.HashOAuth(pair.Refresh)), Owner: owner, Client: client,
+		Created: now.UnixMilli(), Expires: now.Add(n.tokenService.Timeout).UnixMilli(), Until: now.Add(24 * time.Hour).UnixMilli(),
+	}
+}
+
+// storeAccessToken stores an access token of an owner who could not request that token.
+func (n *node) storeAccessToken(who Identity) IssuedToken {
+	n.world.T.Helper()
+	owner, err := ownerOf(who)
+	if err != nil {
+		n.world.T.Fatal(err)
+	}
+	pair := token.NewPair(n.world.Now)
+	record := n.recordOf(pair, owner, fsm.Client{Username: who.Username, Realm: who.Realm.Name})
+	record.Audiences = who.Audiences
+	n.propose(&fsm.CreateOAuthToken{Token: record})
+	return IssuedToken{AccessToken: n.world.Secret(pair.Access.Reveal()).Reveal()}
 }
