@@ -8,7 +8,7 @@ import (
 )
 
 // consoleCookie matches the start of a cookie that the console would read. A browser sends only the value of a
-// cookie without a name, so "=jeton_session=x" counts too. jeton/internal/gateway has the same names.
+// cookie without a name, so "=jeton_session=x" counts too. jeton/model/gateway has the same names.
 var consoleCookie = regexp.MustCompile(`^[\s=]*(?:__[A-Za-z-]+-)?jeton_(?:session|notice|login[^=;]*)\s*(?:[=;]|$)`)
 
 // RemoveConsoleCookies removes the cookies of Jeton's console from the Cookie and Set-Cookie headers. Browsers

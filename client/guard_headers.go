@@ -9,7 +9,7 @@ import (
 )
 
 // Some headers make a service run a different path or method from the one that was checked. This file is
-// a copy of what the nodes know about them, in jeton/internal/headers. A test compares the two.
+// a copy of what the nodes know about them, in jeton/model/service. A test compares the two.
 
 var (
 	pathHeaders = []string{

@@ -1,4 +1,4 @@
-// Code generated from internal/resource by "go test ./internal/resource -update". DO NOT EDIT.
+// Code generated from model/resource by "go test ./model/resource -update". DO NOT EDIT.
 
 package client
 

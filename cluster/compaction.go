@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"jeton/internal/diskspace"
+	"jeton/internal/capacity"
 )
 
 // entryOverhead is about how many bytes the log stores with each entry's data.
@@ -72,7 +72,7 @@ func (s frugalSnapshots) Create(version raft.SnapshotVersion, index, term uint64
 	}
 	sink, err := s.SnapshotStore.Create(version, index, term, conf, confIndex, trans)
 	// If the disk is already full, only a snapshot can help. It may fit into the blocks that are reserved for root.
-	if err != nil || s.c.cfg.Disk.Check(diskspace.Snapshots) != nil {
+	if err != nil || s.c.cfg.Disk.Check(capacity.ForSnapshots) != nil {
 		return sink, err
 	}
 	return frugalSink{sink, s.c.cfg.Disk.SnapshotWriter(sink)}, nil

@@ -10,7 +10,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
-	"jeton/internal/diskspace"
+	"jeton/internal/capacity"
 	system "jeton/internal/system/machine"
 )
 
@@ -59,7 +59,7 @@ func withLog(t *testing.T, entrySize int, free uint64, snapshots ...uint64) *Clu
 	t.Helper()
 	log, dir, data := raft.NewInmemStore(), t.TempDir(), make([]byte, entrySize)
 	disk := system.Machine{MeasureDisk: func(string) system.Disk { return system.Disk{Bytes: 1 << 30, FreeBytes: free} }}
-	c := newCluster(Config{Dir: dir, Logger: slog.New(slog.DiscardHandler), Disk: &diskspace.Reserve{Machine: disk}})
+	c := newCluster(Config{Dir: dir, Logger: slog.New(slog.DiscardHandler), Disk: &capacity.DiskReserve{Machine: disk}})
 	var err error
 	if c.store, err = raftstore.Open(dir, hclog.NewNullLogger()); err != nil {
 		t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 	"jeton/cluster/formation"
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
-	"jeton/internal/diskspace"
+	"jeton/internal/capacity"
 	"jeton/internal/integrity"
 )
 
@@ -140,7 +140,7 @@ type Config struct {
 	// Installing is called before a leader's snapshot up to an index replaces this node's state.
 	Installing func(index uint64)
 	// Disk watches the free space in Dir; nil: there is always room.
-	Disk *diskspace.Reserve
+	Disk *capacity.DiskReserve
 	// Lateness returns for how long this node has recently kept its own work waiting; nil: never.
 	Lateness func() time.Duration
 	// MemoryLimit returns the limit that this node reports to the leader, in bytes; nil or 0: it is unknown.

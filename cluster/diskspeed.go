@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"jeton/internal/slowness"
+	"jeton/cluster/slowness"
 )
 
 // smallWrite is the size in bytes up to which a write of entries measures the disk, as the write of checkDisk does.

@@ -11,7 +11,7 @@ import (
 
 	"jeton/client/sleep"
 	"jeton/cluster/raftstore"
-	"jeton/internal/slowness"
+	"jeton/cluster/slowness"
 )
 
 // A leader whose disk is stalled commits nothing. But hashicorp/raft sends heartbeats

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/internal/problem"
+	"jeton/internal/codes"
 	"jeton/internal/testing/testkit"
 )
 
@@ -70,7 +70,7 @@ func TestAFollowerWhoseDiskIsStalledIsUnhealthy(t *testing.T) {
 	recovered := stalled.stallDisk()
 	tm.eventually("the leader to notice", func() bool {
 		o, known := leader.Overview()
-		return known && !o.Members[stalled.self.ID].Healthy && o.FailureTolerance == 0 && o.Members[stalled.self.ID].Problem.Is(problem.DiskStalled)
+		return known && !o.Members[stalled.self.ID].Healthy && o.FailureTolerance == 0 && o.Members[stalled.self.ID].Problem.Is(codes.ProblemDiskStalled)
 	})
 	leader.commit(command{ID: "during"})
 	recovered()

@@ -12,8 +12,8 @@ import (
 
 	"jeton/client/sleep"
 	"jeton/cluster/peer"
-	"jeton/internal/problem"
-	"jeton/internal/slowness"
+	"jeton/cluster/slowness"
+	"jeton/internal/codes"
 )
 
 // largeMessage is the size of a request that needs full packets at any MTU, although TLS begins with small records.
@@ -24,9 +24,9 @@ const checkMTU = "check that the MTU of its network interface fits the whole pat
 // faults has what only this node can find wrong with itself. The leader's survey collects it.
 type faults struct {
 	c           *Cluster
-	replication atomic.Pointer[problem.Problem] // nil while this node's messages arrive
-	shortage    atomic.Pointer[shortage]        // nil before the first
-	wasShort    bool                            // in the previous check; only checkDescriptors uses it
+	replication atomic.Pointer[codes.Problem] // nil while this node's messages arrive
+	shortage    atomic.Pointer[shortage]      // nil before the first
+	wasShort    bool                          // in the previous check; only checkDescriptors uses it
 }
 
 // shortage is the latest time at which two successive checks have found no spare file descriptors.
@@ -36,13 +36,13 @@ type shortage struct {
 }
 
 // problem returns the worst fault, if there is any.
-func (f *faults) problem() problem.Problem {
+func (f *faults) problem() codes.Problem {
 	if f.lacksDescriptors() {
 		name := f.c.cfg.Self.Name
-		return problem.DescriptorsLow.At(name, fmt.Sprintf("%s cannot open files or accept connections: %v", name, f.shortage.Load().err),
+		return codes.ProblemDescriptorsLow.At(name, fmt.Sprintf("%s cannot open files or accept connections: %v", name, f.shortage.Load().err),
 			"raise its limit of open files, which is LimitNOFILE under systemd, and restart it")
 	}
-	return *cmp.Or(f.replication.Load(), new(problem.Problem))
+	return *cmp.Or(f.replication.Load(), new(codes.Problem))
 }
 
 func (f *faults) lacksDescriptors() bool {
@@ -64,7 +64,7 @@ func (f *faults) checkDescriptors() {
 // stalled reports whether the latest checkCommits has found that this leader commits nothing.
 func (f *faults) stalled() bool {
 	p := f.replication.Load()
-	return p != nil && p.Is(problem.CommitsStalled)
+	return p != nil && p.Is(codes.ProblemCommitsStalled)
 }
 
 // checkCommits steps down if this leader's entries do not arrive. It runs outside the survey, which only a leader
@@ -74,7 +74,7 @@ func (f *faults) checkCommits() {
 	term := c.raft.CurrentTerm()
 	if waiting, blocked := f.waitingVoters(term); len(waiting) > 0 {
 		reason := "its entries do not reach " + c.names(waiting) + ", although its small messages do"
-		f.replication.Store(new(problem.CommitsStalled.At(name, "the leader "+name+" commits no change, because "+reason, checkMTU)))
+		f.replication.Store(new(codes.ProblemCommitsStalled.At(name, "the leader "+name+" commits no change, because "+reason, checkMTU)))
 		if blocked { // otherwise the links may only be too thin for a large entry, whichever node leads
 			c.stepDown.try(term, reason, waiting, false) // a transfer would wait for the same entries
 		}
@@ -84,9 +84,9 @@ func (f *faults) checkCommits() {
 		return
 	}
 	// A follower sends no entries, so only a test shows whether the fault remains.
-	var lost *problem.Problem
+	var lost *codes.Problem
 	if missed := c.pollVoters(c.ctx); f.losesLargeMessages(missed) {
-		lost = new(problem.MessagesLost.At(name, fmt.Sprintf("%s could not commit as the leader, and its messages of %d KiB do not reach %s", name, largeMessage>>10, c.names(missed)),
+		lost = new(codes.ProblemMessagesLost.At(name, fmt.Sprintf("%s could not commit as the leader, and its messages of %d KiB do not reach %s", name, largeMessage>>10, c.names(missed)),
 			"large changes fail at that node, so "+checkMTU))
 	}
 	f.replication.Store(lost)

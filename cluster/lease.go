@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"jeton/internal/freshness"
+	"jeton/cluster/peer"
 )
 
 // lease is a leader's permission to answer from this node's state for a while.
@@ -45,12 +45,12 @@ type leases struct {
 
 // Permit returns what this node may do at this moment. Callers must get it before they
 // look at the state: a lease that is valid now proves nothing about a state seen earlier.
-func (c *Cluster) Permit() freshness.Permit { return c.leases.permit() }
+func (c *Cluster) Permit() peer.ReadPermit { return c.leases.permit() }
 
-func (ls *leases) permit() freshness.Permit {
+func (ls *leases) permit() peer.ReadPermit {
 	l := ls.current.Load()
 	if l == nil {
-		return freshness.Permit{}
+		return peer.ReadPermit{}
 	}
 	now := ls.clock()
 	if l.jumped(now) {
@@ -58,9 +58,9 @@ func (ls *leases) permit() freshness.Permit {
 	}
 	if l.jumped(now) {
 		ls.distrustClock(l, now.skew()-l.skew)
-		return freshness.Permit{}
+		return peer.ReadPermit{}
 	}
-	p := freshness.Permit{Epoch: l.epoch, Lease: now.Boot < l.until, Stale: now.Boot < l.stale, Confirmed: true, Age: now.Boot - l.asked}
+	p := peer.ReadPermit{Epoch: l.epoch, Lease: now.Boot < l.until, Stale: now.Boot < l.stale, Confirmed: true, Age: now.Boot - l.asked}
 	ls.cfg.Pause(PauseLeaseLookup)
 	return p
 }

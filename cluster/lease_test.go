@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/internal/freshness"
 )
 
 // term5 is the length of a lease in these tests. It expires at the member after 4.8 s.
@@ -25,7 +24,7 @@ func TestALeaseBeginsWhenItIsRequested(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLone()
 		defer l.cancel()
-		if l.Permit() != (freshness.Permit{}) {
+		if l.Permit() != (peer.ReadPermit{}) {
 			t.Error("a permit before any request")
 		}
 		asked := l.leases.request()

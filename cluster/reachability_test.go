@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/problem"
+	"jeton/internal/codes"
 	"jeton/internal/testing/testkit"
 )
 
@@ -69,7 +69,7 @@ func TestAMemberThatCannotCallItsLeaderIsUnhealthy(t *testing.T) {
 		if got := s.stats("other").LastContact >= 0; got != healthy {
 			t.Errorf("calls have failed for %s: healthy %v", time.Duration(ms)*time.Millisecond, got)
 		}
-		if why := s.whyUnhealthy("other"); why.Is(problem.LeaderLink) == healthy {
+		if why := s.whyUnhealthy("other"); why.Is(codes.ProblemLeaderLink) == healthy {
 			t.Errorf("calls have failed for %d ms, and the cause is: %s", ms, why)
 		}
 	}

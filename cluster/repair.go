@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
+	"jeton/internal/codes"
 	"jeton/internal/integrity"
-	"jeton/internal/problem"
 	"jeton/internal/text/safetext"
 )
 
@@ -133,15 +133,15 @@ type damageReport struct {
 const damageReportLife = 30 * time.Second
 
 // damageOf returns the recent report of a member, if any, in both forms of peer.MemberHealth.
-func (a *admission) damageOf(id string) (string, problem.Problem) {
+func (a *admission) damageOf(id string) (string, codes.Problem) {
 	stored, _ := a.damaged.Load(id)
 	report, exists := stored.(damageReport)
 	if !exists || time.Since(report.at) >= damageReportLife {
-		return "", problem.Problem{}
+		return "", codes.Problem{}
 	}
-	kind, name := problem.Unrepaired, a.c.name(id)
+	kind, name := codes.ProblemUnrepaired, a.c.name(id)
 	if errors.Is(&integrity.Damage{Problem: report.cause}, integrity.ErrRollback) {
-		kind = problem.Rollback
+		kind = codes.ProblemRollback
 	}
 	return report.cause + "; " + report.waits, kind.At(name, name+" has not been repaired: "+report.cause, report.waits+"; see "+integrity.Runbook)
 }

@@ -12,7 +12,6 @@ import (
 	"jeton/client/dnscache"
 	"jeton/cluster/peer"
 	"jeton/internal/system/logthrottle"
-	"jeton/internal/system/unreachable"
 )
 
 // unreachableAfter is for how many heartbeats there must be no leader, or no answer of a
@@ -78,7 +77,7 @@ func (r *leaderReport) why(id string, err error) string {
 	if errors.Is(err, context.DeadlineExceeded) && !dnscache.ResolverFailed(err) {
 		return "no answer at " + strings.Join(r.c.addresses(id), ", ")
 	}
-	if unreachable.WithoutData(err) {
+	if peer.IsWithoutData(err) {
 		return "its data is damaged or empty"
 	}
 	text := strings.TrimPrefix(strings.TrimPrefix(err.Error(), peer.ErrUnreached.Error()+": "), peer.ErrLost.Error()+": ")
@@ -96,13 +95,13 @@ func (p *pilot) reportUnreachable() {
 		id := string(server.ID)
 		unanswered, _ := p.survey.unanswered(id)
 		failure := p.survey.failure(id)
-		_, otherCluster := errors.AsType[*unreachable.OtherClusterError](failure)
+		_, otherCluster := errors.AsType[*peer.OtherClusterError](failure)
 		before, reported := p.unreachable[id]
 		switch {
 		case id == p.c.cfg.Self.ID || p.c.cfg.Registry.Removed(id):
 		case unanswered > unreachableAfter*p.c.timing.Heartbeat && (!reported || otherCluster && !before.otherCluster):
 			p.unreachable[id] = unreachableReport{otherCluster}
-			p.c.log.Warn(unreachable.Explain(p.c.name(id), strings.Join(p.c.addresses(id), ", "), failure).String())
+			p.c.log.Warn(peer.ExplainUnreachable(p.c.name(id), strings.Join(p.c.addresses(id), ", "), failure).String())
 		case unanswered <= peer.SilentAfter && reported:
 			delete(p.unreachable, id)
 			p.c.log.Info(p.c.name(id) + " answers again")

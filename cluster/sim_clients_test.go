@@ -10,7 +10,6 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/freshness"
 	"jeton/internal/testing/history"
 )
 
@@ -161,7 +160,7 @@ func (w *simWorld) authenticate(ctx context.Context, at *visit, name string, rng
 	if rng.IntN(w.profile.hashes) == 0 {
 		slow = time.Duration(rng.Int64N(int64(80 * time.Millisecond))) // a slow hash
 	}
-	_, err := freshness.Decide(ctx, at.sourceFor(service, 0), func(s *simState) (bool, error) {
+	_, err := peer.DecideFresh(ctx, at.sourceFor(service, 0), func(s *simState) (bool, error) {
 		kept := s.Secrets[name]
 		sleepUntil(ctx.Done(), slow)
 		return kept == secret, nil
@@ -169,7 +168,7 @@ func (w *simWorld) authenticate(ctx context.Context, at *visit, name string, rng
 	switch {
 	case err == nil:
 		finish(at, call, history.OK)
-	case errors.Is(err, freshness.ErrMiss):
+	case errors.Is(err, peer.ErrMiss):
 		finish(at, call, history.Refused)
 	default:
 		finish(at, call, history.CannotKnow)

@@ -9,9 +9,8 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/freshness"
-	"jeton/internal/outage"
 	"jeton/internal/testing/history"
+	"jeton/protect/outage"
 )
 
 // This file is a node's side of outages. The keeper and the rows are the real ones. The rest stands in for
@@ -29,7 +28,7 @@ func (l *simLife) newKeeper() *outage.Keeper {
 	return outage.New(outage.Config{
 		Node:     func() string { return l.node.id },
 		State:    l.machine.real,
-		Permit:   func() freshness.Permit { return l.cluster.Permit() },
+		Permit:   func() peer.ReadPermit { return l.cluster.Permit() },
 		Propose:  l.propose,
 		Lender:   l.lender,
 		Now:      time.Now,
@@ -130,7 +129,7 @@ func (v *visit) noteLease() {
 }
 
 // sourceFor returns the state from which a request for a service is decided. floor is what a guard states.
-func (v *visit) sourceFor(service string, floor uint64) freshness.Source[*simState] {
+func (v *visit) sourceFor(service string, floor uint64) peer.ReadSource[*simState] {
 	if v.keeper == nil {
 		return v.simSource
 	}
@@ -146,7 +145,7 @@ type serviceSource struct {
 	state   *simState // for which the permit holds
 }
 
-func (s *serviceSource) Permit() freshness.Permit {
+func (s *serviceSource) Permit() peer.ReadPermit {
 	permit := s.simSource.Permit()
 	s.state = s.simSource.Current()
 	permit.Outage = !permit.Lease && s.state.Idx >= s.floor && s.keeper.Left(permit, s.state.real, s.service) > 0

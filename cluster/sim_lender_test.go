@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/freshness"
-	"jeton/internal/lending"
-	"jeton/internal/outage"
+	"jeton/cluster/peer"
+	"jeton/protect/lending"
+	"jeton/protect/outage"
 )
 
 // This file is a node's side of guards. The lender is the real one. The rest stands in for the few
@@ -115,7 +115,7 @@ func (v *visit) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	switch {
-	case errors.Is(err, freshness.ErrMiss):
+	case errors.Is(err, peer.ErrMiss):
 		w.WriteHeader(http.StatusUnauthorized)
 	case err != nil:
 		w.WriteHeader(http.StatusServiceUnavailable)
@@ -127,7 +127,7 @@ func (v *visit) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // decide returns the state that has decided whether all credentials are valid. By the time it returns,
 // the node may have a different one.
 func (v *visit) decide(ctx context.Context, service string, floor uint64, credentials ...simCredential) (decidedIn *simState, err error) {
-	_, err = freshness.Decide(ctx, v.sourceFor(service, floor), func(s *simState) (bool, error) {
+	_, err = peer.DecideFresh(ctx, v.sourceFor(service, floor), func(s *simState) (bool, error) {
 		decidedIn = s
 		for _, c := range credentials {
 			if !c.Holds(s) {
@@ -236,7 +236,7 @@ func (v *visit) recheck(ctx context.Context, service string, r *http.Request) (r
 		credentials = append(credentials, parseSimCredential(open.Basis))
 	}
 	state, err := v.decide(ctx, service, request.Floor, credentials...)
-	undecided := err != nil && !errors.Is(err, freshness.ErrMiss)
+	undecided := err != nil && !errors.Is(err, peer.ErrMiss)
 	if undecided && (state == nil || !slices.ContainsFunc(credentials, func(c simCredential) bool { return c.Holds(state) })) {
 		return result, err
 	}

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/freshness"
 )
 
 // simState is the simulation's replicated state: names, each with one secret. It is immutable.
@@ -30,9 +30,9 @@ type simState struct {
 	real     *fsm.State
 }
 
-func (s *simState) Index() uint64        { return s.Idx }
-func (s *simState) Epoch() uint64        { return s.epoch }
-func (s *simState) Mode() freshness.Mode { return freshness.Lease }
+func (s *simState) Index() uint64       { return s.Idx }
+func (s *simState) Epoch() uint64       { return s.epoch }
+func (s *simState) Mode() peer.ReadMode { return peer.ModeLease }
 
 // simCommand is the simulation's log entry.
 type simCommand struct {

@@ -13,11 +13,10 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
-	"jeton/internal/freshness"
 	"jeton/internal/integrity"
-	"jeton/internal/lending"
-	"jeton/internal/outage"
 	"jeton/internal/system/longlock"
+	"jeton/protect/lending"
+	"jeton/protect/outage"
 )
 
 // simNode is one node of a simulation. Its disk survives crashes.
@@ -337,8 +336,8 @@ type simSource struct {
 	machine *simMachine
 }
 
-func (s simSource) Permit() freshness.Permit { return freshness.Permit(s.cluster.Permit()) }
-func (s simSource) Current() *simState       { return s.machine.state() }
+func (s simSource) Permit() peer.ReadPermit { return peer.ReadPermit(s.cluster.Permit()) }
+func (s simSource) Current() *simState      { return s.machine.state() }
 
 func (s simSource) CatchUp(ctx context.Context) (*simState, error) {
 	index, err := s.cluster.ReadIndex(ctx)

@@ -6,13 +6,13 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/internal/problem"
-	"jeton/internal/slowness"
+	"jeton/cluster/slowness"
+	"jeton/internal/codes"
 )
 
 // slowMembers returns the latest findings of any leader, by id. They outlive their overview, because a bad link
 // delays overviews and causes elections.
-func (c *Cluster) slowMembers() map[string]problem.Problem {
+func (c *Cluster) slowMembers() map[string]codes.Problem {
 	if held := c.overview.Load(); held != nil && c.cfg.Clock().Boot-held.at < slowness.ClearAfter {
 		return held.Slow
 	}
@@ -41,7 +41,7 @@ func (s *survey) notePoll(id string, began time.Duration, status Status, err err
 }
 
 // findSlow returns the findings about slow members, and logs those that begin or end.
-func (s *survey) findSlow(health map[string]peer.MemberHealth) map[string]problem.Problem {
+func (s *survey) findSlow(health map[string]peer.MemberHealth) map[string]codes.Problem {
 	var members []slowness.Member
 	for _, server := range s.c.configuration() {
 		id := string(server.ID)

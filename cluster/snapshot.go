@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/client/sleep"
-	"jeton/cluster/internal/rafterr"
-	"jeton/internal/diskspace"
+	"jeton/cluster/raftstore"
+	"jeton/internal/capacity"
 )
 
 // snapshotPerEntry is how many bytes of snapshots an entry may cost. So snapshots of a large
@@ -58,7 +58,7 @@ func (c *Cluster) logBudget() uint64 {
 	return budget
 }
 
-func (c *Cluster) lowDisk() bool { return c.cfg.Disk.Check(diskspace.Changes) != nil }
+func (c *Cluster) lowDisk() bool { return c.cfg.Disk.Check(capacity.ForChanges) != nil }
 
 // SnapshotOverdue reports whether entries arrive faster than this node's snapshots replace them.
 func (c *Cluster) SnapshotOverdue() bool { return c.fsm.Overdue() }
@@ -70,7 +70,7 @@ func (c *Cluster) takeSnapshots() {
 	var failure error
 	for pause := time.Duration(0); c.ctx.Err() == nil && (failure != nil || c.waitUntilSnapshotDue()); sleep.For(c.ctx, pause) {
 		err := c.snapshot(c.ctx)
-		if err == nil || (c.ctx.Err() == nil && !rafterr.PostponesSnapshot(err.Error())) {
+		if err == nil || (c.ctx.Err() == nil && !raftstore.PostponesSnapshot(err.Error())) {
 			failure = err
 			c.cfg.Disk.NoteSnapshot(err)
 		}
@@ -99,7 +99,7 @@ func (c *Cluster) waitUntilSnapshotDue() bool {
 			index := c.index()
 			entries, due := c.backlog()
 			stale := entries > 0 && time.Since(began) > lowDiskInterval
-			if entries >= due || stale && c.cfg.Disk.Check(diskspace.BulkFiles) != nil {
+			if entries >= due || stale && c.cfg.Disk.Check(capacity.ForBulkFiles) != nil {
 				return c.ctx.Err() == nil
 			}
 			idle, cancel := context.WithTimeout(c.ctx, lowDiskInterval)

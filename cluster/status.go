@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/internal/problem"
-	"jeton/internal/slowness"
+	"jeton/cluster/slowness"
+	"jeton/internal/codes"
 )
 
 // overviewLife is how long an overview is valid: a few times the interval between two.
@@ -120,7 +120,7 @@ type Status struct {
 	// Occupied is set while the node's Raft is too busy to take the next message, or a snapshot is arriving.
 	Occupied bool `json:"occupied,omitempty"`
 	// Fault is what the node has found wrong with its file descriptors or its replication.
-	Fault problem.Problem `json:"fault,omitzero"`
+	Fault codes.Problem `json:"fault,omitzero"`
 	// MemoryLimit is in bytes; 0 is unknown.
 	MemoryLimit int64 `json:"memory_limit,omitempty"`
 }

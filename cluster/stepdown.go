@@ -11,7 +11,7 @@ import (
 
 	"jeton/client/sleep"
 	"jeton/cluster/peer"
-	"jeton/internal/slowness"
+	"jeton/cluster/slowness"
 )
 
 // Raft keeps a leader for as long as its heartbeats arrive. So a leader steps down by itself if its disk is slow, if

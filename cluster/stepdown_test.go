@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/internal/problem"
-	"jeton/internal/slowness"
+	"jeton/cluster/slowness"
+	"jeton/internal/codes"
 	"jeton/internal/testing/testkit"
 )
 
@@ -82,14 +82,14 @@ func (m *member) proposeLarge() {
 }
 
 // wantFindings checks for ten seconds that the leader reports exactly these kinds.
-func (tm *team) wantFindings(kinds map[*member]problem.Kind) {
+func (tm *team) wantFindings(kinds map[*member]codes.ProblemKind) {
 	tm.t.Helper()
-	want := map[string]problem.Kind{}
+	want := map[string]codes.ProblemKind{}
 	for m, kind := range kinds {
 		want[m.self.ID] = kind
 	}
 	for range 10 {
-		if got := tm.leader().slowMembers(); !maps.EqualFunc(got, want, func(p problem.Problem, k problem.Kind) bool { return p.Is(k) }) {
+		if got := tm.leader().slowMembers(); !maps.EqualFunc(got, want, func(p codes.Problem, k codes.ProblemKind) bool { return p.Is(k) }) {
 			tm.t.Fatalf("the findings are %v, want %v", got, want)
 		}
 		time.Sleep(time.Second)
@@ -154,7 +154,7 @@ func TestALeaderWithASlowDiskIsReplacedAndNamed(t *testing.T) {
 				tm.wantLeasesFor(promised, tm.others(leader))
 				committing.Wait()
 				tm.wantReplaced(leader)
-				tm.wantFindings(map[*member]problem.Kind{leader: problem.DiskSlow})
+				tm.wantFindings(map[*member]codes.ProblemKind{leader: codes.ProblemDiskSlow})
 				testkit.WantIn(tm.t, tm.leader().slowMembers()[leader.self.ID].String(), "takes "+write.String(), "revocations wait for n0", "it is safe to stop n0")
 				tm.wantFindingsClear()
 				tm.wantStepDowns(1)
@@ -192,7 +192,7 @@ func TestASlowLeaderStaysWhenSteppingDownIsOffOrCannotHelp(t *testing.T) {
 				c.prepare(tm)
 				leader.slowDisk(400 * time.Millisecond)
 				leader.commitFor(promised)
-				tm.wantFindings(map[*member]problem.Kind{leader: problem.DiskSlow})
+				tm.wantFindings(map[*member]codes.ProblemKind{leader: codes.ProblemDiskSlow})
 				testkit.WantIn(tm.t, leader.slowMembers()[leader.self.ID].Remedy, c.advice)
 				if n := leader.journal.Count("code=disk_slow"); n != 1 {
 					tm.t.Errorf("the finding was logged %d times", n)
@@ -239,7 +239,7 @@ func TestALeaderWhoseLargeMessagesAreLostIsReplacedAndNamed(t *testing.T) {
 		tm.wantLeasesFor(promised-time.Second, tm.members)
 		tm.wantReplaced(leader)
 		time.Sleep(slowness.ClearAfter)
-		tm.wantFindings(map[*member]problem.Kind{leader: problem.MessagesLost})
+		tm.wantFindings(map[*member]codes.ProblemKind{leader: codes.ProblemMessagesLost})
 		tm.wantFindingsClear()
 		tm.waitEqual()
 	})
@@ -254,7 +254,7 @@ func TestStalledCommitsAreReportedWhileTheLeaderStays(t *testing.T) {
 		leader.impair(dropsLargePackets)
 		leader.proposeLarge()
 		time.Sleep(promised)
-		tm.wantFindings(map[*member]problem.Kind{leader: problem.CommitsStalled})
+		tm.wantFindings(map[*member]codes.ProblemKind{leader: codes.ProblemCommitsStalled})
 		testkit.WantIn(tm.t, leader.slowMembers()[leader.self.ID].String(), "do not reach n1, n2", "MTU")
 		tm.wantFindingsClear()
 	})
@@ -281,7 +281,7 @@ func TestALeaderWithoutFileDescriptorsIsReplacedAndNamed(t *testing.T) {
 		leader.starved.Store(true)
 		time.Sleep(promised)
 		tm.wantReplaced(leader)
-		tm.wantFindings(map[*member]problem.Kind{leader: problem.DescriptorsLow})
+		tm.wantFindings(map[*member]codes.ProblemKind{leader: codes.ProblemDescriptorsLow})
 		tm.wantFindingsClear()
 	})
 }
@@ -291,12 +291,12 @@ func TestALossyLinkIsNamedAndMovesNoLeader(t *testing.T) {
 		follower := tm.follower()
 		follower.impair(lossy())
 		time.Sleep(2 * promised) // chance decides how soon
-		tm.wantFindings(map[*member]problem.Kind{follower: problem.Slow})
+		tm.wantFindings(map[*member]codes.ProblemKind{follower: codes.ProblemSlow})
 		tm.wantFindingsClear()
 
 		leader.impair(lossy())
 		time.Sleep(2 * promised)
-		tm.wantFindings(map[*member]problem.Kind{leader: problem.LeaderSlow})
+		tm.wantFindings(map[*member]codes.ProblemKind{leader: codes.ProblemLeaderSlow})
 		tm.wantStepDowns(0)
 	})
 }

@@ -10,8 +10,8 @@ import (
 	autopilot "github.com/hashicorp/raft-autopilot"
 
 	"jeton/cluster/peer"
-	"jeton/internal/problem"
-	"jeton/internal/slowness"
+	"jeton/cluster/slowness"
+	"jeton/internal/codes"
 )
 
 // survey is how the members have answered a leader in its term.
@@ -203,24 +203,24 @@ func (s *survey) stats(id string) *autopilot.ServerStats {
 }
 
 // whyUnhealthy explains why stats have made autopilot judge a member unhealthy.
-func (s *survey) whyUnhealthy(id string) problem.Problem {
+func (s *survey) whyUnhealthy(id string) codes.Problem {
 	name, leader := s.c.name(id), s.c.name(s.c.cfg.Self.ID)
 	unwell, checkLink := name+" is unwell: ", "check the network and the firewalls between "+name+" and "+leader
 	r, answered := s.latest(id)
 	switch unanswered, _ := s.unanswered(id); {
 	case s.watch() < peer.SilentAfter && r.DiskStalled == 0 && s.canCall(r):
-		return problem.HealthUnknown.New("the new leader has not finished its first poll of the members", "")
+		return codes.ProblemHealthUnknown.New("the new leader has not finished its first poll of the members", "")
 	case !answered || unanswered > peer.SilentAfter:
-		return problem.LeaderLink.At(name, unwell+"it does not respond to the leader", checkLink)
+		return codes.ProblemLeaderLink.At(name, unwell+"it does not respond to the leader", checkLink)
 	case r.DiskStalled > 0:
 		stalled := (time.Duration(r.DiskStalled) * time.Millisecond).Round(time.Second)
-		return problem.DiskStalled.At(name, unwell+"it has not been able to write to its disk for "+stalled.String(), "check whether the disk of path.data hangs or is full")
+		return codes.ProblemDiskStalled.At(name, unwell+"it has not been able to write to its disk for "+stalled.String(), "check whether the disk of path.data hangs or is full")
 	case !s.canCall(r):
-		return problem.LeaderLink.At(name, unwell+"it cannot connect to the leader", checkLink)
+		return codes.ProblemLeaderLink.At(name, unwell+"it cannot connect to the leader", checkLink)
 	case r.LastContact < 0 || r.LastContact > s.c.autopilot().LastContactThreshold.Milliseconds():
-		return problem.LeaderLink.At(name, unwell+"the leader's heartbeats do not reach it in time", checkLink)
+		return codes.ProblemLeaderLink.At(name, unwell+"the leader's heartbeats do not reach it in time", checkLink)
 	}
-	return problem.Unhealthy.At(name, unwell+"its log is behind the leader's", "if this lasts, check its disk and its link to "+leader)
+	return codes.ProblemUnhealthy.At(name, unwell+"its log is behind the leader's", "if this lasts, check its disk and its link to "+leader)
 }
 
 // caughtUp reports whether the member's machine holds nearly everything that this node's

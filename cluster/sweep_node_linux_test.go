@@ -14,7 +14,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/internal/raftkey"
 	"jeton/cluster/raftstore"
 	"jeton/internal/integrity"
 	"jeton/internal/testing/rafttest"
@@ -36,7 +35,7 @@ func newDiskNode(t *testing.T, voters ...string) *diskNode {
 	store, err := raftstore.Open(n.dir, hclog.NewNullLogger())
 	n.must(err)
 	first := &raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(rafttest.Voters(voters...))}
-	n.must(errors.Join(store.Stable.SetUint64([]byte(raftkey.Term), 1), store.Log.StoreLog(first), store.AddChecksums(), store.Close()))
+	n.must(errors.Join(store.Stable.SetUint64([]byte(raftstore.KeyTerm), 1), store.Log.StoreLog(first), store.AddChecksums(), store.Close()))
 	t.Cleanup(n.stop)
 	return n
 }

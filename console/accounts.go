@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/errcode"
-	"jeton/internal/remedy"
-	"jeton/internal/resource"
+	"jeton/internal/codes"
+	"jeton/model/account"
+	"jeton/model/remedy"
+	"jeton/model/resource"
+	"jeton/model/service"
 	"jeton/security"
-	"jeton/security/account"
-	"jeton/security/service"
 )
 
 // accountEditor leaves the roles and the switch to changeAccount. An account's page offers the form
@@ -128,7 +128,7 @@ func (c *console) createAccount(r *request) (done, error) {
 	if err == nil && !created {
 		err = replaced("service account", principal)
 	}
-	if errors.Is(err, errcode.LeftoverTokens) {
+	if errors.Is(err, codes.LeftoverTokens) {
 		err = inField("account", invalid("a deleted service account ["+principal+"] has leftover tokens. To finish its deletion, run `"+remedy.FinishDeletion(principal).String()+"`. Then send this form again"))
 	}
 	return done{next: accountEditor.link(principal), notice: "Service account " + principal + " was created. Give it a token or a trust."}, err

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/finding"
-	"jeton/security/service"
+	"jeton/model/service"
+	"jeton/ops/finding"
 )
 
 // suggestRules adds at most a page of rules for the calls that lack one, the busiest first.

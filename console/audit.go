@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"jeton/auth/audit"
 	"jeton/internal/text/timevalue"
+	"jeton/model/account"
 	"jeton/security"
-	"jeton/security/account"
-	"jeton/security/audit"
 )
 
 // auditClass is a kind of events that can be chosen.

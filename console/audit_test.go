@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"jeton/security/audit"
+	"jeton/auth/audit"
 )
 
 func TestAChangeFromADifferentAddressDoesNotHideInABatch(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/person"
-	"jeton/security/audit"
+	"jeton/auth/audit"
+	"jeton/model/person"
 )
 
 // auditRow is an event on the audit page.

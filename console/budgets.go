@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"jeton/internal/budget"
+	"jeton/auth/budget"
 	"jeton/internal/text/bytesize"
 )
 

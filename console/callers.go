@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"jeton/internal/reason"
-	"jeton/security/service"
+	"jeton/internal/codes"
+	"jeton/model/service"
 )
 
 // maxCallers is how many rows of callers the pages of one service show.
@@ -51,8 +51,8 @@ func callersPage(p pager, calls iter.Seq[service.Calls]) callerTable {
 	p.Total = min(matching, maxCallers)
 	t := callerTable{Rows: rows[min(p.from(), len(rows)):], CutOff: matching > maxCallers, pager: p}
 	t.Filters = []filter{p.filter("", "All"), p.filter(service.Refused, "Refused")}
-	if reason.Phrase(show) != show {
-		t.Filters = append(t.Filters, p.filter(show, capital(reason.Phrase(show))))
+	if codes.ReasonPhrase(show) != show {
+		t.Filters = append(t.Filters, p.filter(show, capital(codes.ReasonPhrase(show))))
 	}
 	for i := range t.Filters {
 		t.Filters[i].Link += "#callers"

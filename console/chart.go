@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // chart has the calls with one outcome, by the day or by the minute. Each chart has its own scale, so that

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 func TestAChartSumsTheCallersByDayInUTC(t *testing.T) {

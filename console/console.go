@@ -20,20 +20,20 @@ import (
 	"strings"
 	"time"
 
-	"jeton/admin"
-	"jeton/internal/finding/gather"
-	"jeton/internal/oidc"
-	"jeton/internal/resource"
+	"jeton/auth/oidc"
 	"jeton/internal/text/safetext"
+	"jeton/model/account"
+	"jeton/model/resource"
+	"jeton/model/token"
+	"jeton/ops"
+	"jeton/ops/gather"
 	"jeton/security"
-	"jeton/security/account"
-	"jeton/security/token"
 )
 
 // Config is what New needs; all fields but Provider are required.
 type Config struct {
 	Security *security.Service
-	Admin    *admin.Service
+	Admin    *ops.Service
 	Rates    *Rates
 	URL      string // of this node, for the commands that pages show
 	Logger   *slog.Logger

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"testing"
 
-	"jeton/internal/gateway"
+	"jeton/model/gateway"
 )
 
 func TestAllCookiesOfTheConsoleHaveNamesThatAreKeptFromServices(t *testing.T) {
@@ -21,7 +21,7 @@ func TestAllCookiesOfTheConsoleHaveNamesThatAreKeptFromServices(t *testing.T) {
 	}
 	for _, cookie := range cookies {
 		if !removed.MatchString(cookie) {
-			t.Errorf("services would receive %s; add its name to client/cookies.go and internal/gateway", cookie)
+			t.Errorf("services would receive %s; add its name to client/cookies.go and model/gateway", cookie)
 		}
 	}
 }

@@ -3,8 +3,8 @@ package console
 import (
 	"slices"
 
+	"jeton/model/account"
 	"jeton/security"
-	"jeton/security/account"
 )
 
 // maxShownRoles keeps a list of credentials from growing with the roles of their accounts.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/resource"
+	"jeton/model/resource"
 	"jeton/security"
 )
 

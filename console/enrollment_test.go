@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"jeton/internal/testing/testkit"
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
 )
 
 func TestATeamEnrollsAMachineAndEnrollsItAgain(t *testing.T) {

@@ -6,11 +6,10 @@ import (
 	"net/http"
 	"strings"
 
-	"jeton/internal/diskspace"
-	"jeton/internal/memory"
+	"jeton/internal/capacity"
 	"jeton/internal/text/safetext"
+	"jeton/model/account"
 	"jeton/security"
-	"jeton/security/account"
 )
 
 var errNoPage = errors.New("there is no such page")
@@ -76,7 +75,7 @@ func (c *console) explain(ctx context.Context, err error) (status int, text stri
 		return http.StatusInternalServerError, "It is not known whether that has happened: the cluster did not confirm it in time. Look at the list before you try again."
 	case errors.Is(err, security.ErrNoLeader), errors.Is(err, context.DeadlineExceeded):
 		return http.StatusServiceUnavailable, "This node cannot reach a leader, so it can check no session and change nothing. Try again in a moment. If that does not help, /readyz at this node says which nodes do not answer."
-	case errors.Is(err, security.ErrOverloaded), errors.Is(err, security.ErrNotMember), as[*diskspace.Error](err) != nil, as[*memory.Error](err) != nil:
+	case errors.Is(err, security.ErrOverloaded), errors.Is(err, security.ErrNotMember), as[*capacity.DiskError](err) != nil, as[*capacity.MemoryError](err) != nil:
 		return http.StatusServiceUnavailable, sentence(err)
 	case errors.Is(err, security.ErrPreconditionFailed):
 		return http.StatusConflict, "Somebody else made a change at the same moment, so yours was not saved. Compare the page with what you entered, and send the form again."

@@ -3,9 +3,9 @@ package console
 import (
 	"time"
 
-	"jeton/internal/resource"
 	"jeton/internal/text/timevalue"
-	"jeton/security/service"
+	"jeton/model/resource"
+	"jeton/model/service"
 )
 
 // A form sets a rule's expiry with the choice expires. A time or a duration in the field until overrides that choice.

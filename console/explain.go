@@ -3,9 +3,9 @@ package console
 import (
 	"strings"
 
+	"jeton/model/token"
+	"jeton/model/trust"
 	"jeton/security"
-	"jeton/security/token"
-	"jeton/security/trust"
 )
 
 // explanation is the data of the page that compares a JWT with the trusts. It never has the JWT.

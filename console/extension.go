@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // temporaryRuleOf is ruleOf for a rule that can be extended.

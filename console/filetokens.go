@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/finding"
-	"jeton/internal/remedy"
-	"jeton/security/account"
+	"jeton/model/account"
+	"jeton/model/remedy"
+	"jeton/ops/finding"
 )
 
 // maxFileTokenWarnings keeps a notice small enough for its cookie.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/finding"
-	"jeton/internal/remedy"
+	"jeton/model/remedy"
+	"jeton/ops/finding"
 )
 
 // assess judges facts. The report has times in UTC, and capitalized texts.

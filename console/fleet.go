@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/finding"
-	"jeton/internal/fleet"
+	"jeton/ops/finding"
+	"jeton/protect/fleet"
 )
 
 // fleetTable is the data of the page fleet.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/resource"
+	"jeton/model/resource"
+	"jeton/model/trust"
 	"jeton/security"
-	"jeton/security/trust"
 )
 
 var issuerEditor = &editor{

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/person"
+	"jeton/model/account"
+	"jeton/model/person"
 	"jeton/security"
-	"jeton/security/account"
 )
 
 // navigation is a link to a page.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/security/account"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/token"
 )
 
 // leak is the data of the page that finds a token by its value. It never has the value.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"jeton/internal/testing/testkit"
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
 )
 
 func TestTheLeakPageSaysToEnrollAMachineAgain(t *testing.T) {

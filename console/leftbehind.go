@@ -4,8 +4,8 @@ import (
 	"net/url"
 	"strings"
 
-	"jeton/internal/person"
-	"jeton/internal/remedy"
+	"jeton/model/person"
+	"jeton/model/remedy"
 )
 
 func (c *console) leftBehind(r *request) (view, error) {

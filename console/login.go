@@ -9,9 +9,9 @@ import (
 	"regexp"
 	"strconv"
 
-	"jeton/internal/oidc"
+	"jeton/auth/oidc"
+	"jeton/model/token"
 	"jeton/security"
-	"jeton/security/token"
 )
 
 // loginPath is the page that `jeton login` opens. The way to the provider and back is below it.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/oidc"
-	"jeton/security/token"
+	"jeton/auth/oidc"
+	"jeton/model/token"
 )
 
 const (

@@ -5,10 +5,10 @@ import (
 	"net/http"
 	"net/url"
 
-	"jeton/internal/oidc"
-	"jeton/internal/person"
-	"jeton/internal/system/connlimit"
-	"jeton/security/token"
+	"jeton/auth/oidc"
+	"jeton/internal/system/sockets"
+	"jeton/model/person"
+	"jeton/model/token"
 )
 
 const (
@@ -128,7 +128,7 @@ func (l *login) callback(w http.ResponseWriter, r *http.Request) {
 		l.fail(w, r, p.page(), errNoAttempt)
 		return
 	}
-	claims, err := l.Provider.Finish(r.Context(), attempt, r.URL.Query(), connlimit.Source(r.RemoteAddr))
+	claims, err := l.Provider.Finish(r.Context(), attempt, r.URL.Query(), sockets.Source(r.RemoteAddr))
 	if errors.Is(err, oidc.ErrBusy) {
 		l.fail(w, r, p.page(), &refusal{http.StatusTooManyRequests, err.Error()})
 		return

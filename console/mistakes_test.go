@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"jeton/console"
-	"jeton/internal/resource"
 	"jeton/internal/testing/testkit"
+	"jeton/model/account"
+	"jeton/model/resource"
 	"jeton/node/nodetest"
-	"jeton/security/account"
 )
 
 var controlTag = regexp.MustCompile(`<(?:input|select|textarea)\b[^>]*>`)

@@ -13,8 +13,8 @@ import (
 
 	"jeton/internal/testing/testkit"
 	"jeton/internal/text/safetext"
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
 )
 
 // form returns the fields of a form on a page as a browser would send them: name=value.

@@ -4,10 +4,10 @@ import (
 	"net/http"
 	"testing"
 
+	"jeton/auth/files"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
-	"jeton/security/userfile"
 )
 
 func TestFormsCreateNoNameOfAFileAndWarnAboutExistingOnes(t *testing.T) {
@@ -17,7 +17,7 @@ func TestFormsCreateNoNameOfAFileAndWarnAboutExistingOnes(t *testing.T) {
 		n := c.Nodes[0]
 		story.Holder(t, n, "kim", "{}")
 		testkit.WriteFile(t, story.ConfigOf(n, "roles.yml"), "kim:\n  cluster: [monitor]\n")
-		story.Edited(t)(userfile.Add(story.ConfigOf(n, ""), "kim", story.QuickHash(t, "the-file-password"), []string{"kim"}))
+		story.Edited(t)(files.AddUser(story.ConfigOf(n, ""), "kim", story.QuickHash(t, "the-file-password"), []string{"kim"}))
 		story.Answers(t, c, n, http.StatusOK, "/_cluster/health", story.As("kim", "the-file-password"))
 		story.FileToken(t, c, n)
 		ann := signedIn(t, n, "elastic", nodetest.Password)

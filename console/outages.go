@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/resource"
+	"jeton/model/resource"
 	"jeton/security"
 )
 

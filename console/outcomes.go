@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"jeton/internal/person"
-	"jeton/security/service"
+	"jeton/model/person"
+	"jeton/model/service"
 )
 
 // outcome is a row of calls. Calls are history, so the rule that allowed them may not allow the next call.

@@ -6,17 +6,17 @@ import (
 	"strings"
 	"time"
 
-	"jeton/admin"
-	"jeton/internal/finding"
-	"jeton/internal/finding/gather"
+	"jeton/model/account"
+	"jeton/ops"
+	"jeton/ops/finding"
+	"jeton/ops/gather"
 	"jeton/security"
-	"jeton/security/account"
 )
 
 // overviewData is the data of the page overview. Nodes is nil if the caller may not see them.
 type overviewData struct {
-	Health      admin.Health
-	Nodes       []admin.Node
+	Health      ops.Health
+	Nodes       []ops.Node
 	Services    serviceTable // the busiest ones
 	Findings    finding.List
 	Limited     bool // the caller may not see all findings

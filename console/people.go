@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"jeton/internal/person"
-	"jeton/security/account"
+	"jeton/model/account"
+	"jeton/model/person"
 )
 
 // people is the list of those who have signed in through the provider.

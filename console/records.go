@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/resource"
+	"jeton/model/resource"
 	"jeton/security"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/resource"
 	"jeton/internal/testing/testkit"
+	"jeton/model/resource"
 	"jeton/node/nodetest"
 )
 

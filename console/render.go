@@ -14,14 +14,14 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/finding"
-	"jeton/internal/reason"
-	"jeton/internal/remedy"
-	"jeton/internal/resource"
+	"jeton/internal/codes"
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/shell"
+	"jeton/model/remedy"
+	"jeton/model/resource"
+	"jeton/model/service"
+	"jeton/ops/finding"
 	"jeton/security"
-	"jeton/security/service"
 )
 
 // staticPath changes with the files, so that browsers may keep them.
@@ -85,7 +85,7 @@ func parseLayout(now func() time.Time) *template.Template {
 		"entered":       entered,
 		"escaped":       escaped,
 		"thousands":     thousands,
-		"phrase":        reason.Phrase,
+		"phrase":        codes.ReasonPhrase,
 		"inWords":       inWords,
 		"spaced":        func(code string) string { return strings.ReplaceAll(code, "_", " ") },
 		"ruleDurations": func() []resource.Option { return ruleDurations },
@@ -125,7 +125,7 @@ func parseLayout(now func() time.Time) *template.Template {
 // inWords returns a finding's title as a heading. A title may end with the code of a reason, for those who search logs.
 func inWords(title string) string {
 	if subject, code, found := strings.Cut(title, ": "); found {
-		return subject + ": " + reason.Phrase(code)
+		return subject + ": " + codes.ReasonPhrase(code)
 	}
 	return title
 }

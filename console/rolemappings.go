@@ -4,9 +4,9 @@ import (
 	"net/url"
 	"strings"
 
-	"jeton/internal/resource"
-	"jeton/internal/rolemapping"
-	"jeton/security/account"
+	"jeton/model/account"
+	"jeton/model/resource"
+	"jeton/model/rolemapping"
 )
 
 var roleMappingEditor = &editor{

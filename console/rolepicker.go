@@ -5,8 +5,8 @@ import (
 	"html/template"
 	"slices"
 
+	"jeton/model/account"
 	"jeton/security"
-	"jeton/security/account"
 )
 
 // loadRoles reads the roles that the caller can choose from. Without the right to list any, it has none.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/model/account"
 	"jeton/security"
-	"jeton/security/account"
 )
 
 type roleRow struct {

@@ -3,9 +3,9 @@ package console
 import (
 	"strings"
 
+	"jeton/model/account"
+	"jeton/model/token"
 	"jeton/security"
-	"jeton/security/account"
-	"jeton/security/token"
 )
 
 // search answers the search form of a list. It is posted, because people paste secrets into search

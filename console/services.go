@@ -9,12 +9,11 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/finding"
-	"jeton/internal/person"
-	"jeton/internal/reason"
-	"jeton/internal/resource"
-	"jeton/internal/servicelint"
-	"jeton/security/service"
+	"jeton/internal/codes"
+	"jeton/model/person"
+	"jeton/model/resource"
+	"jeton/model/service"
+	"jeton/ops/finding"
 )
 
 var serviceEditor = &editor{
@@ -62,7 +61,7 @@ func (c *console) services(r *request) (view, error) {
 	data, show := serviceTable{Coverage: facts.Calls.Coverage, Record: serviceEditor.blank(), pager: pagerOf(r, "services")}, r.FormValue("show")
 	refusing := map[string]bool{}
 	for _, refusal := range facts.Calls.Refusals {
-		if c.Now().Sub(time.UnixMilli(refusal.LastSeen)) < reason.RecentTime {
+		if c.Now().Sub(time.UnixMilli(refusal.LastSeen)) < codes.RefusalRecentTime {
 			refusing[refusal.Service] = true
 		}
 	}
@@ -151,7 +150,7 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 		Record: rec, Settings: rec.Settings.(*service.Service), Coverage: found.Coverage, Unused: map[string]bool{}, now: c.Now(),
 		ClusterCA: c.ClusterCA, NodeURL: c.URL, Guards: facts.Guards, Hour: lastHourOf(hour, rec.Created), Callers: callersPage(pagerOf(r, "service", "service"), calls),
 	}
-	data.Warnings = servicelint.Warnings(*data.Settings)
+	data.Warnings = service.Warnings(*data.Settings)
 	data.Verdict, data.Findings = report.Services[rec.Name], report.Findings.About(rec.Name)
 	for _, rule := range found.UnusedRules {
 		data.Unused[rule] = true

@@ -13,9 +13,9 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/resource"
+	"jeton/model/resource"
+	"jeton/model/token"
 	"jeton/security"
-	"jeton/security/token"
 )
 
 // The cookies. A browser sends them to no other path, and no other path reads them.

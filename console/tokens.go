@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/fleet"
-	"jeton/internal/resource"
+	"jeton/model/resource"
+	"jeton/model/token"
+	"jeton/protect/fleet"
 	"jeton/security"
-	"jeton/security/token"
 )
 
 // tokenTable is a list of tokens with its filters.

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/resource"
+	"jeton/model/account"
+	"jeton/model/resource"
+	"jeton/model/trust"
 	"jeton/security"
-	"jeton/security/account"
-	"jeton/security/trust"
 )
 
 var trustEditor = &editor{

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
-	"jeton/internal/person"
+	"jeton/model/account"
+	"jeton/model/person"
+	"jeton/model/token"
 	"jeton/security"
-	"jeton/security/account"
-	"jeton/security/token"
 )
 
 type userRow struct {

@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"jeton/internal/person"
+	"jeton/model/person"
 )
 
 // The commands are drawn from few names, ids and times, so that they conflict often.

@@ -3,7 +3,7 @@ package fsm
 import (
 	"encoding/json"
 
-	"jeton/internal/person"
+	"jeton/model/person"
 )
 
 var (

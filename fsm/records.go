@@ -205,7 +205,7 @@ type ReplacementPair struct {
 }
 
 // Settings are the cluster's auth settings. Zero means the default, which package
-// internal/clustersettings defines.
+// model/clustersettings defines.
 type Settings struct {
 	Consistency string `json:"consistency,omitempty"`
 	Lease       int64  `json:"lease,omitempty"`   // milliseconds

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/person"
+	"jeton/model/person"
 )
 
 func TestTheSizeCountsWhatNoBudgetDoes(t *testing.T) {

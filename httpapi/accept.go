@@ -13,7 +13,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"jeton/internal/system/connlimit"
+	"jeton/internal/system/sockets"
 	"jeton/security"
 )
 
@@ -67,7 +67,7 @@ func (s *server) accept(next echo.HandlerFunc) echo.HandlerFunc {
 // begin returns the context in which the domain serves the request. It has a deadline, describes
 // the request to the audit log, and fills in r.report.
 func (r *request) begin(hr *http.Request, timeout time.Duration, about *security.Request) (context.Context, context.CancelFunc) {
-	about.Source, about.Address = connlimit.Source(hr.RemoteAddr), hr.RemoteAddr
+	about.Source, about.Address = sockets.Source(hr.RemoteAddr), hr.RemoteAddr
 	about.ID, about.OpaqueID, about.Method = r.id, r.opaqueID, r.method
 	timed := &lazyDeadline{current: hr.Context(), deadline: time.Now().Add(timeout)}
 	ctx, report := security.WithReport(security.WithRequest(timed, about))

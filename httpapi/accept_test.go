@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // get asks without a network. Each header is "Name: value".

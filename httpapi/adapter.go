@@ -6,8 +6,8 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"jeton/model/account"
 	"jeton/security"
-	"jeton/security/account"
 )
 
 // takeTurn waits until this expensive read request may use a core. All of them together use at most

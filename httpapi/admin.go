@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"jeton/admin"
 	"jeton/httpapi/response"
+	"jeton/ops"
 )
 
 func (s *server) members(ctx context.Context, r *request) (answer, error) {
@@ -13,7 +13,7 @@ func (s *server) members(ctx context.Context, r *request) (answer, error) {
 	return ok(membersOf(info)), err
 }
 
-func membersOf(info admin.NodesInfo) response.Members {
+func membersOf(info ops.NodesInfo) response.Members {
 	body := response.Members{ClusterName: info.ClusterName, Nodes: []response.Member{}, Consistency: info.Consistency, Level: info.Level, Warnings: info.Warnings}
 	for _, n := range info.Nodes {
 		body.Nodes = append(body.Nodes, memberOf(n))
@@ -21,7 +21,7 @@ func membersOf(info admin.NodesInfo) response.Members {
 	return body
 }
 
-func memberOf(n admin.Node) response.Member {
+func memberOf(n ops.Node) response.Member {
 	role := "nonvoter"
 	switch {
 	case n.Voter:

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/model/token"
+	"jeton/model/workload"
 	"jeton/security"
-	"jeton/security/token"
-	"jeton/security/workload"
 )
 
 // The ways to send a JWT to the standard endpoints: RFC 7523, RFC 8693, and SPIFFE's draft.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // requestIDHeader identifies a request in the response, the log and the audit log.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 const whoAmI = "GET /_security/_authenticate"

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"jeton/auth/audit"
 	"jeton/internal/text/timevalue"
-	"jeton/security/audit"
 )
 
 var auditParams = params{

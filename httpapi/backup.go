@@ -10,11 +10,11 @@ import (
 	"net/http"
 	"time"
 
-	"jeton/admin"
 	"jeton/httpapi/response"
-	"jeton/internal/errcode"
+	"jeton/internal/codes"
+	"jeton/model/token"
+	"jeton/ops"
 	"jeton/security"
-	"jeton/security/token"
 )
 
 // saveBackup streams a backup. With a `passphrase`, the backup includes the CA's key, encrypted.
@@ -40,7 +40,7 @@ func (s *server) restoreBackup(ctx context.Context, r *request) (answer, error) 
 	// The line may be as long as the body of a save, or as the longest passphrase file that
 	// `jeton backup restore` reads, with every byte escaped.
 	maxLine := max(s.maxContentLength, 512<<10)
-	if err := admin.CheckBackupSize(r.stream.size - maxLine + 1); err != nil {
+	if err := ops.CheckBackupSize(r.stream.size - maxLine + 1); err != nil {
 		return answer{}, restoreFault(err) // before the client has sent anything
 	}
 	body := bufio.NewReaderSize(r.stream, 64<<10)
@@ -48,7 +48,7 @@ func (s *server) restoreBackup(ctx context.Context, r *request) (answer, error) 
 	if err != nil {
 		return answer{}, err
 	}
-	report, err := s.admin.RestoreBackup(ctx, r.who, admin.RestoreRequest{
+	report, err := s.admin.RestoreBackup(ctx, r.who, ops.RestoreRequest{
 		ID:         r.params["id"],
 		BringBack:  r.flag("bring_back"),
 		DryRun:     r.flag("dry_run"),
@@ -62,7 +62,7 @@ func (s *server) restoreBackup(ctx context.Context, r *request) (answer, error) 
 
 // restoreFault gives a backup that is too large the status of any body that is.
 func restoreFault(err error) error {
-	if e, tooLarge := errors.AsType[*admin.TooLargeError](err); tooLarge {
+	if e, tooLarge := errors.AsType[*ops.TooLargeError](err); tooLarge {
 		return &fault{status: http.StatusRequestEntityTooLarge, kind: "content_too_long_exception", reason: e.Reason}
 	}
 	return err
@@ -105,7 +105,7 @@ func readPassphrase(body *bufio.Reader, limit int64) (passphrase string, skipped
 	return passphrase, skipped + int64(len(line)), err
 }
 
-func restoreBodyOf(r admin.RestoreReport) response.Restore {
+func restoreBodyOf(r ops.RestoreReport) response.Restore {
 	body := response.Restore{
 		ID: r.ID, At: timestamp(r.At), By: r.By.Principal, DryRun: r.DryRun, BringBack: r.BringBack, Foreign: r.Foreign,
 		Backup: response.Backup{
@@ -126,7 +126,7 @@ func restoreBodyOf(r admin.RestoreReport) response.Restore {
 	return body
 }
 
-func tokenNamesOf(l admin.TokenNames) response.TokenNames {
+func tokenNamesOf(l ops.TokenNames) response.TokenNames {
 	return response.TokenNames{Total: l.Total, Names: append([]string{}, l.Names...)}
 }
 
@@ -137,18 +137,18 @@ func timestamp(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RF
 // run has more names.
 const maxPlanned = 100
 
-func restoreUnconfirmed(_ *request, e *admin.UnconfirmedError) *fault {
+func restoreUnconfirmed(_ *request, e *ops.UnconfirmedError) *fault {
 	plan := restoreBodyOf(e.Plan)
 	for i := range plan.Records {
 		names := &plan.Records[i].Names
 		*names = (*names)[:min(len(*names), maxPlanned)]
 	}
 	f := conflict(e)
-	f.code, f.root, f.extra = errcode.Unconfirmed, conflict(e), object{{"plan", plan}}
+	f.code, f.root, f.extra = codes.Unconfirmed, conflict(e), object{{"plan", plan}}
 	return f
 }
 
-func restoreUnknown(_ *request, e *admin.RestoreError) *fault {
+func restoreUnknown(_ *request, e *ops.RestoreError) *fault {
 	return &fault{
 		status: http.StatusInternalServerError,
 		kind:   "outcome_unknown_exception",

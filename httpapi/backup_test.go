@@ -11,7 +11,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"jeton/admin"
+	"jeton/ops"
 	"jeton/security"
 )
 
@@ -60,7 +60,7 @@ func TestTheReportOfARestoreCanBeReadAgain(t *testing.T) {
 	w := newWorld()
 	address, backup := serve(t, Config{Security: w.Service, Admin: w.admin}), w.backup()
 	const restore = "POST /_jeton/backup/_restore?id=r1&bring_back"
-	f, _ := describe(&request{}, &admin.RestoreError{ID: "r1", Err: security.ErrOutcomeUnknown})
+	f, _ := describe(&request{}, &ops.RestoreError{ID: "r1", Err: security.ErrOutcomeUnknown})
 	if f.kind != "outcome_unknown_exception" || !strings.HasSuffix(f.reason, "send it again with [?id=r1], which is safe") {
 		t.Errorf("%+v", f)
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // BenchmarkCredentials lists 100,000 tokens of one account.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"jeton/internal/overload"
-	"jeton/internal/system/connlimit"
+	"jeton/internal/system/sockets"
 	"jeton/security"
 )
 
@@ -307,7 +307,7 @@ func TestLargeRequestsWaitOnlyForEachOther(t *testing.T) {
 func TestTheNumberOfLargeBodiesIsLimited(t *testing.T) {
 	w, asked, answer := slowWorld()
 	s := newServer(Config{Security: w.Service, Admin: w.admin})
-	s.largeBodies = connlimit.New(2) // one for each of two callers
+	s.largeBodies = sockets.NewLimiter(2) // one for each of two callers
 	s.turns = overload.NewTurns(2)
 	h := s.handler()
 	first := make(chan int)

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"jeton/admin"
 	"jeton/httpapi/response"
+	"jeton/ops"
 )
 
 func (s *server) caStatus(ctx context.Context, r *request) (answer, error) {
@@ -27,7 +27,7 @@ func (s *server) rotateCA(ctx context.Context, r *request) (answer, error) {
 	return ok(acknowledged{true}), s.admin.RotateCA(ctx, r.who, prepare)
 }
 
-func caBodyOf(status admin.CAStatus) response.CA {
+func caBodyOf(status ops.CAStatus) response.CA {
 	body := response.CA{Certificates: string(status.Certificates), Stage: string(status.Stage), CAs: []response.CACertificate{}, Nodes: []response.CANode{}}
 	for _, ca := range status.CAs {
 		body.CAs = append(body.CAs, response.CACertificate{Role: ca.Role, Fingerprint: ca.Fingerprint, Expires: utc(ca.Expires)})

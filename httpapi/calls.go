@@ -3,7 +3,7 @@ package httpapi
 import (
 	"context"
 
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // serviceCallers sends a service.Callers while it is written, because it may have megabytes.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"jeton/admin"
 	"jeton/internal/text/wildcard"
+	"jeton/ops"
 )
 
 // column is one column of a _cat table. Its value is "" if it is not known.
@@ -17,23 +17,23 @@ type column struct {
 	meaning string
 	hidden  bool // shown only when asked for
 	right   bool // right-aligned
-	value   func(admin.Node) string
+	value   func(ops.Node) string
 }
 
 var nodeColumns = []column{
-	{name: "id", meaning: "node id", aliases: []string{"nodeId"}, hidden: true, value: func(n admin.Node) string { return n.ID }},
-	{name: "version", meaning: "release of Elasticsearch that the node reports", aliases: []string{"v"}, hidden: true, value: func(admin.Node) string { return versionNumber }},
-	{name: "http_address", meaning: "address for clients", aliases: []string{"http"}, hidden: true, value: func(n admin.Node) string { return n.HTTPAddress }},
-	{name: "ip", meaning: "IP address", aliases: []string{"i"}, value: func(n admin.Node) string { return hostOf(n.TransportAddress) }},
-	{name: "heap.percent", meaning: "not measured", aliases: []string{"hp", "heapPercent"}, right: true, value: func(n admin.Node) string { return percent(n.HeapPercent) }},
-	{name: "ram.percent", meaning: "used memory of the machine in percent", aliases: []string{"rp", "ramPercent"}, right: true, value: func(n admin.Node) string { return percent(n.RAMPercent) }},
-	{name: "cpu", meaning: "not measured", right: true, value: func(n admin.Node) string { return percent(n.CPUPercent) }},
-	{name: "load_1m", meaning: "load average of 1 minute", aliases: []string{"l"}, right: true, value: func(n admin.Node) string { return load(n, n.Load1m) }},
-	{name: "load_5m", meaning: "load average of 5 minutes", right: true, value: func(n admin.Node) string { return load(n, n.Load5m) }},
-	{name: "load_15m", meaning: "load average of 15 minutes", right: true, value: func(n admin.Node) string { return load(n, n.Load15m) }},
+	{name: "id", meaning: "node id", aliases: []string{"nodeId"}, hidden: true, value: func(n ops.Node) string { return n.ID }},
+	{name: "version", meaning: "release of Elasticsearch that the node reports", aliases: []string{"v"}, hidden: true, value: func(ops.Node) string { return versionNumber }},
+	{name: "http_address", meaning: "address for clients", aliases: []string{"http"}, hidden: true, value: func(n ops.Node) string { return n.HTTPAddress }},
+	{name: "ip", meaning: "IP address", aliases: []string{"i"}, value: func(n ops.Node) string { return hostOf(n.TransportAddress) }},
+	{name: "heap.percent", meaning: "not measured", aliases: []string{"hp", "heapPercent"}, right: true, value: func(n ops.Node) string { return percent(n.HeapPercent) }},
+	{name: "ram.percent", meaning: "used memory of the machine in percent", aliases: []string{"rp", "ramPercent"}, right: true, value: func(n ops.Node) string { return percent(n.RAMPercent) }},
+	{name: "cpu", meaning: "not measured", right: true, value: func(n ops.Node) string { return percent(n.CPUPercent) }},
+	{name: "load_1m", meaning: "load average of 1 minute", aliases: []string{"l"}, right: true, value: func(n ops.Node) string { return load(n, n.Load1m) }},
+	{name: "load_5m", meaning: "load average of 5 minutes", right: true, value: func(n ops.Node) string { return load(n, n.Load5m) }},
+	{name: "load_15m", meaning: "load average of 15 minutes", right: true, value: func(n ops.Node) string { return load(n, n.Load15m) }},
 	{name: "node.role", meaning: "m: may become the leader, d: data, i: ingest", aliases: []string{"r", "role", "nodeRole"}, value: roleLetters},
 	{name: "master", meaning: "*: the leader", aliases: []string{"m"}, value: leaderMark},
-	{name: "name", meaning: "node name", aliases: []string{"n"}, value: func(n admin.Node) string { return n.Name }},
+	{name: "name", meaning: "node name", aliases: []string{"n"}, value: func(n ops.Node) string { return n.Name }},
 }
 
 func percent(p int) string {
@@ -43,7 +43,7 @@ func percent(p int) string {
 	return strconv.Itoa(p)
 }
 
-func load(n admin.Node, l float64) string {
+func load(n ops.Node, l float64) string {
 	if !n.Answers || l < 0 {
 		return ""
 	}
@@ -51,7 +51,7 @@ func load(n admin.Node, l float64) string {
 }
 
 // roleLetters returns the first letters of the roles, as Elasticsearch shows them.
-func roleLetters(n admin.Node) string {
+func roleLetters(n ops.Node) string {
 	letters := ""
 	for _, role := range rolesOf(n) {
 		letters += role[:1]
@@ -59,7 +59,7 @@ func roleLetters(n admin.Node) string {
 	return letters
 }
 
-func leaderMark(n admin.Node) string {
+func leaderMark(n ops.Node) string {
 	if n.Leader {
 		return "*"
 	}

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"jeton/admin"
 	"jeton/internal/text/safetext"
+	"jeton/ops"
 )
 
 // catJSON returns every value as a string, or null if it is not known.
-func catJSON(shown []shownColumn, nodes []admin.Node) []object {
+func catJSON(shown []shownColumn, nodes []ops.Node) []object {
 	rows := make([]object, 0, len(nodes))
 	for _, n := range nodes {
 		row := make(object, 0, len(shown))
@@ -40,7 +40,7 @@ func catHelp() string {
 
 // catText aligns the columns. A missing value is a dash, so that every line has as many words as
 // there are columns.
-func catText(shown []shownColumn, nodes []admin.Node, titles bool) string {
+func catText(shown []shownColumn, nodes []ops.Node, titles bool) string {
 	var rows [][]string
 	if titles {
 		rows = append(rows, make([]string, len(shown)))
@@ -109,9 +109,9 @@ func parseSort(s string) ([]sortKey, error) {
 
 // sortNodes sorts by the parameter s, which catSort has checked: numbers by value, everything
 // else as text.
-func sortNodes(nodes []admin.Node, s string) {
+func sortNodes(nodes []ops.Node, s string) {
 	keys, _ := parseSort(s)
-	slices.SortStableFunc(nodes, func(a, b admin.Node) int {
+	slices.SortStableFunc(nodes, func(a, b ops.Node) int {
 		for _, k := range keys {
 			order := compareCells(k.value(a), k.value(b))
 			if k.descending {

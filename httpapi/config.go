@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"jeton/httpapi/response"
-	"jeton/internal/errcode"
-	"jeton/internal/resource"
+	"jeton/internal/codes"
+	"jeton/model/resource"
 	"jeton/security"
 )
 
@@ -103,7 +103,7 @@ func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
 		}
 		if v.Err != nil && len(r.changeCodes) < maxChangeCodes {
 			f, _ := describe(r, v.Err) // reason has logged an unknown error
-			r.changeCodes.Set(strconv.Itoa(i), string(cmp.Or(f.code, errcode.Other)))
+			r.changeCodes.Set(strconv.Itoa(i), string(cmp.Or(f.code, codes.Other)))
 		}
 		if v.Completed != nil {
 			checked.Body = rawJSON(v.Completed)
@@ -130,5 +130,5 @@ func rehearse(ctx context.Context, rehearsal *security.Rehearsal, c response.Rec
 	case kind != nil && kind.Prunable():
 		return rehearsal.Delete(ctx, kind, kind.Split(c.Name))
 	}
-	return security.Verdict{Err: errcode.UnknownKind.Wrap(illegalArgument("a change must put a role, an issuer, an account or a trust, or delete an account or a trust"))}
+	return security.Verdict{Err: codes.UnknownKind.Wrap(illegalArgument("a change must put a role, an issuer, an account or a trust, or delete an account or a trust"))}
 }

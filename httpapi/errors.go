@@ -10,15 +10,14 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/admin"
 	"jeton/cluster/peer"
-	"jeton/internal/diskspace"
-	"jeton/internal/errcode"
-	"jeton/internal/fleet"
-	"jeton/internal/memory"
+	"jeton/internal/capacity"
+	"jeton/internal/codes"
+	"jeton/model/account"
+	"jeton/ops"
+	"jeton/protect/fleet"
 	"jeton/security"
-	"jeton/security/account"
-	"jeton/security/query"
+	"jeton/store/query"
 )
 
 // errorTable maps the domain's errors to Elasticsearch's. The first row that matches an error,
@@ -36,8 +35,8 @@ var errorTable = []errorRow{
 	}),
 	forSentinel(security.ErrNoLeader, unavailable("master_not_discovered_exception")),
 	forSentinel(security.ErrOverloaded, unavailable("es_rejected_execution_exception")),
-	forError(func(r *request, e *diskspace.Error) *fault { return unavailable("cluster_block_exception")(r, e) }),
-	forError(func(r *request, e *memory.Error) *fault { return unavailable("cluster_block_exception")(r, e) }),
+	forError(func(r *request, e *capacity.DiskError) *fault { return unavailable("cluster_block_exception")(r, e) }),
+	forError(func(r *request, e *capacity.MemoryError) *fault { return unavailable("cluster_block_exception")(r, e) }),
 	forSentinel(security.ErrNotMember, unavailable("node_closed_exception")),
 	forError(func(_ *request, e *security.UpgradeError) *fault { return conflict(e) }),
 	forSentinel(security.ErrUpgradeFirst, func(_ *request, err error) *fault { return conflict(err) }),
@@ -63,7 +62,7 @@ var errorTable = []errorRow{
 			f = illegalArgument("%s", e.Error())
 		}
 		if strings.Contains(e.Name, "*") {
-			f.code = errcode.TokenNamePattern
+			f.code = codes.TokenNamePattern
 		}
 		return f
 	}),
@@ -75,7 +74,7 @@ var errorTable = []errorRow{
 	forSentinel(security.ErrPreconditionFailed, func(_ *request, err error) *fault {
 		return &fault{status: http.StatusPreconditionFailed, kind: "version_conflict_engine_exception", reason: err.Error()}
 	}),
-	forError(func(_ *request, e *admin.NodeError) *fault {
+	forError(func(_ *request, e *ops.NodeError) *fault {
 		row, ok := nodeErrors[e.Kind]
 		if !ok {
 			return internalError()
@@ -87,14 +86,14 @@ var errorTable = []errorRow{
 	forSentinel(context.DeadlineExceeded, deadlineExceeded),
 }
 
-var nodeErrors = map[admin.NodeErrorKind]struct {
+var nodeErrors = map[ops.NodeErrorKind]struct {
 	status int
 	kind   string
 }{
-	admin.NodeUnknown:  {http.StatusNotFound, "resource_not_found_exception"},
-	admin.NodeConflict: {http.StatusConflict, "status_exception"},
-	admin.NodeInvalid:  {http.StatusBadRequest, "illegal_argument_exception"},
-	admin.NodeDenied:   {http.StatusForbidden, "security_exception"},
+	ops.NodeUnknown:  {http.StatusNotFound, "resource_not_found_exception"},
+	ops.NodeConflict: {http.StatusConflict, "status_exception"},
+	ops.NodeInvalid:  {http.StatusBadRequest, "illegal_argument_exception"},
+	ops.NodeDenied:   {http.StatusForbidden, "security_exception"},
 }
 
 const (
@@ -133,7 +132,7 @@ func describe(r *request, err error) (f *fault, known bool) {
 	for _, row := range errorTable {
 		if f := row(r, err); f != nil {
 			f = r.redactFault(f)
-			f.code = cmp.Or(f.code, errcode.Of(err))
+			f.code = cmp.Or(f.code, codes.Of(err))
 			return f, true
 		}
 	}
@@ -268,7 +267,7 @@ func unauthorized(r *request, e *security.PermissionError) *fault {
 		reason += fmt.Sprintf(", this action is granted by the cluster privileges [%s]", strings.Join(e.GrantedBy, ","))
 		details.Set("privileges", strings.Join(e.GrantedBy, ","))
 	}
-	return &fault{status: http.StatusForbidden, kind: "security_exception", reason: reason, code: errcode.Forbidden, details: details}
+	return &fault{status: http.StatusForbidden, kind: "security_exception", reason: reason, code: codes.Forbidden, details: details}
 }
 
 // callerText names the caller, and the user that the caller runs as.

@@ -3,10 +3,10 @@ package httpapi
 import (
 	"context"
 
-	"jeton/internal/resource"
+	"jeton/model/resource"
+	"jeton/model/service"
+	"jeton/model/token"
 	"jeton/security"
-	"jeton/security/service"
-	"jeton/security/token"
 )
 
 // explainPath takes the JWT in a body, because URLs are logged.

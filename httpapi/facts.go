@@ -3,7 +3,7 @@ package httpapi
 import (
 	"context"
 
-	"jeton/internal/finding/gather"
+	"jeton/ops/gather"
 )
 
 // facts responds with everything from which jeton status derives its findings.

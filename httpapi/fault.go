@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/errcode"
+	"jeton/internal/codes"
 )
 
 // fault is an error response.
@@ -23,7 +23,7 @@ type fault struct {
 	root       *fault // root cause; nil: the fault itself
 	bare       bool   // a flat body without the status
 	whole      object // the body itself, in place of the envelope
-	code       errcode.Code
+	code       codes.Code
 	details    url.Values // parts of reason, for programs
 }
 
@@ -43,14 +43,14 @@ func noHandler(r *request) *fault {
 		status: status,
 		reason: fmt.Sprintf("no handler found for uri [%s] and method [%s]", r.uri, r.method),
 		bare:   true,
-		code:   errcode.UnknownRoute,
+		code:   codes.UnknownRoute,
 	}
 }
 
 func wrongMethod(r *request, allowed []string) *fault {
 	f := flat(http.StatusMethodNotAllowed, fmt.Sprintf(
 		"Incorrect HTTP method for uri [%s] and method [%s], allowed: [%s]", r.uri, r.method, strings.Join(allowed, ", ")))
-	f.allow, f.code = allowed, errcode.UnknownRoute
+	f.allow, f.code = allowed, codes.UnknownRoute
 	return f
 }
 
@@ -110,7 +110,7 @@ const maxErrorDetails = 2048
 // setHeaders sets the headers that belong to the fault.
 func (f *fault) setHeaders(h http.Header) {
 	// Every error has a code, because a client otherwise guesses the code from the reason.
-	value := "code=" + string(cmp.Or(f.code, errcode.Other))
+	value := "code=" + string(cmp.Or(f.code, codes.Other))
 	if details := f.details.Encode(); details != "" && len(details) <= maxErrorDetails {
 		value += "&" + details
 	}

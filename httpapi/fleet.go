@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"jeton/internal/fleet"
+	"jeton/protect/fleet"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"jeton/auth/audit"
 	"jeton/internal/system/logthrottle"
 	"jeton/security"
-	"jeton/security/audit"
 )
 
 // Gateways such as nginx ask /_jeton/auth whether a request may pass. The question carries

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth/audit"
 	"jeton/security"
-	"jeton/security/audit"
 )
 
 func basicHeader(user, password string) string {

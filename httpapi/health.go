@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"time"
 
-	"jeton/admin"
 	"jeton/client/sleep"
-	"jeton/internal/clustersettings"
+	"jeton/model/clustersettings"
+	"jeton/ops"
 )
 
 // healthPollInterval is how often a waiting health request checks again.
@@ -71,7 +71,7 @@ func (s *server) health(ctx context.Context, r *request) (answer, error) {
 	return r.healthAnswer(h, false), err
 }
 
-func (r *request) healthAnswer(h admin.Health, timedOut bool) answer {
+func (r *request) healthAnswer(h ops.Health, timedOut bool) answer {
 	body := clusterHealth{
 		ClusterName:         h.ClusterName,
 		Status:              h.Status,
@@ -98,7 +98,7 @@ func (r *request) healthAnswer(h admin.Health, timedOut bool) answer {
 // one.
 var statuses = []string{"green", "yellow", "red"}
 
-func (r *request) healthIsEnough(h admin.Health) bool {
+func (r *request) healthIsEnough(h ops.Health) bool {
 	if want := r.choice("wait_for_status"); want != "" && slices.Index(statuses, h.Status) > slices.Index(statuses, want) {
 		return false
 	}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // $code is a one-time code of the user elastic for the PKCE example of RFC 7636, and $session is a session of the command line.

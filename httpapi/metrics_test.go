@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/clustersettings"
+	"jeton/model/clustersettings"
 )
 
 func TestMetricsHaveTheRequestedFormat(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/clustersettings"
-	"jeton/internal/text/levenshtein"
+	"jeton/internal/text/spelling"
+	"jeton/model/clustersettings"
 )
 
 // didYouMean suggests the known words that are similar to an unknown one, best first. It returns
@@ -18,7 +18,7 @@ func didYouMean(unknown string, known []string) string {
 	}
 	var found []near
 	for _, word := range known {
-		if score := similarity(unknown, word); score > 0.5 && !levenshtein.Opposes(unknown, word) {
+		if score := similarity(unknown, word); score > 0.5 && !spelling.Opposes(unknown, word) {
 			found = append(found, near{word, score})
 		}
 	}
@@ -42,7 +42,7 @@ func didYouMean(unknown string, known []string) string {
 
 // meantSetting is didYouMean for the name of a cluster setting.
 func meantSetting(unknown string) string {
-	if meant := levenshtein.Meant(unknown, clustersettings.Names()); meant != "" {
+	if meant := spelling.Meant(unknown, clustersettings.Names()); meant != "" {
 		return " -> did you mean [" + meant + "]?"
 	}
 	return ""
@@ -51,5 +51,5 @@ func meantSetting(unknown string) string {
 // similarity is 1 for equal words and 0 for words that share nothing. One of the words must not
 // be empty.
 func similarity(a, b string) float64 {
-	return 1 - float64(levenshtein.Distance(a, b))/float64(max(len(a), len(b)))
+	return 1 - float64(spelling.Distance(a, b))/float64(max(len(a), len(b)))
 }

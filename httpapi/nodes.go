@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/admin"
 	"jeton/internal/text/wildcard"
+	"jeton/ops"
 	"jeton/security"
 )
 
@@ -114,7 +114,7 @@ func (s *server) nodesInfo(ctx context.Context, r *request) (answer, error) {
 	return ok(body), err
 }
 
-func (s *server) nodeInfo(n admin.Node, withHTTP bool) nodeInfo {
+func (s *server) nodeInfo(n ops.Node, withHTTP bool) nodeInfo {
 	host := hostOf(n.TransportAddress)
 	i := nodeInfo{
 		Name:             n.Name,
@@ -140,7 +140,7 @@ func (s *server) nodeInfo(n admin.Node, withHTTP bool) nodeInfo {
 
 // rolesOf returns the roles to report. Every node answers every API, but clients do not try a
 // node whose only role is master.
-func rolesOf(n admin.Node) []string {
+func rolesOf(n ops.Node) []string {
 	if n.Voter {
 		return []string{"data", "ingest", "master"}
 	}
@@ -149,11 +149,11 @@ func rolesOf(n admin.Node) []string {
 
 // chooseNodes keeps the nodes that a selector names: by id or name, with stars, or as _all,
 // _local or _master. The header then counts only those.
-func chooseNodes(all admin.NodesInfo, selectors []string, self string) admin.NodesInfo {
+func chooseNodes(all ops.NodesInfo, selectors []string, self string) ops.NodesInfo {
 	if len(selectors) == 0 {
 		return all
 	}
-	chosen := admin.NodesInfo{ClusterName: all.ClusterName}
+	chosen := ops.NodesInfo{ClusterName: all.ClusterName}
 	for _, n := range all.Nodes {
 		if !slices.ContainsFunc(selectors, func(s string) bool { return selects(s, n, self) }) {
 			continue
@@ -167,14 +167,14 @@ func chooseNodes(all admin.NodesInfo, selectors []string, self string) admin.Nod
 		}
 	}
 	for _, f := range all.Header.Failures {
-		if slices.ContainsFunc(chosen.Nodes, func(n admin.Node) bool { return n.ID == f.NodeID }) {
+		if slices.ContainsFunc(chosen.Nodes, func(n ops.Node) bool { return n.ID == f.NodeID }) {
 			chosen.Header.Failures = append(chosen.Header.Failures, f)
 		}
 	}
 	return chosen
 }
 
-func selects(selector string, n admin.Node, self string) bool {
+func selects(selector string, n ops.Node, self string) bool {
 	switch selector {
 	case "_all":
 		return true

@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
+	"jeton/model/token"
 	"jeton/security"
-	"jeton/security/token"
 )
 
 // issuedToken is the response of RFC 6749, section 5.1, with Elasticsearch's `type` instead of

@@ -14,10 +14,10 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"jeton/model/keyfile"
+	"jeton/model/token"
+	"jeton/model/workload"
 	"jeton/security"
-	"jeton/security/keyfile"
-	"jeton/security/token"
-	"jeton/security/workload"
 )
 
 // Deployed OAuth clients bend RFC 6749 in many small ways. A request is accepted as long as it has

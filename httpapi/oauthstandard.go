@@ -13,8 +13,8 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"jeton/internal/system/logthrottle"
+	"jeton/model/workload"
 	"jeton/security"
-	"jeton/security/workload"
 )
 
 // The endpoints of standard OAuth 2.0: RFC 6749, 7009, 7662 and 8414. Their requests are forms,

@@ -2,8 +2,6 @@ package httpapi
 
 import (
 	"context"
-
-	"jeton/internal/openapi"
 )
 
 // openAPI returns the description of the API to any caller with a valid credential.
@@ -14,6 +12,6 @@ func (s *server) openAPI(ctx context.Context, r *request) (answer, error) {
 	if err := r.takeTurn(ctx); err != nil { // the response is long
 		return answer{}, err
 	}
-	doc, err := openapi.JSON()
+	doc, err := OpenAPIDocument()
 	return ok(doc), err
 }

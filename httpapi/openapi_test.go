@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/requirement"
+	"jeton/model/gateway"
 )
 
 // The file has the routes that need earlier requests, or that no other golden file has. All of its
@@ -83,7 +83,7 @@ func TestTheOpenAPIDocumentHasExactlyTheRoutesAndParameters(t *testing.T) {
 		o, ok := described[name]
 		delete(described, name)
 		if !ok {
-			t.Errorf("%s is missing: describe it in internal/openapi", name)
+			t.Errorf("%s is missing: describe it in httpapi", name)
 		} else if !slices.Equal(o.query, query) {
 			t.Errorf("%s is described with the parameters\n%v, but has\n%v", name, o.query, query)
 		}
@@ -107,7 +107,7 @@ func TestTheOpenAPIDocumentHasExactlyTheRoutesAndParameters(t *testing.T) {
 		}
 	}
 	take("GET "+gatewayPath, sortedSet([]string{
-		requirement.Service, requirement.Account, requirement.Role, requirement.Privilege, requirement.Audience, requirement.Users, requirement.Challenge, requirement.TokenHeader,
+		gateway.ParamService, gateway.ParamAccount, gateway.ParamRole, gateway.ParamPrivilege, gateway.ParamAudience, gateway.ParamUsers, gateway.ParamChallenge, gateway.ParamTokenHeader,
 	}))
 	take("GET "+gatewayPath+"/:path", nil)
 	take("GET "+checkPath+":namespace/:name/:path", nil)

@@ -11,7 +11,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"jeton/internal/overload"
-	"jeton/internal/system/connlimit"
+	"jeton/internal/system/sockets"
 	"jeton/security"
 )
 
@@ -37,7 +37,7 @@ func (s *server) awaitTurn(hr *http.Request, r *request) error {
 		party.Team = s.proven.teamOf(r.authorization)
 	}
 	if party.Team == "" {
-		party.Source = connlimit.Source(hr.RemoteAddr)
+		party.Source = sockets.Source(hr.RemoteAddr)
 	}
 	parked := time.Now()
 	admitted := s.gate.Wait(hr.Context(), classOf(r, party.Team != ""), party)

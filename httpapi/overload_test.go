@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"jeton/internal/lending"
 	"jeton/internal/overload"
+	"jeton/protect/lending"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/errcode"
+	"jeton/internal/codes"
 )
 
 // check validates the value of the parameter name.
@@ -131,7 +131,7 @@ func unrecognized(r *request, unknown []string) error {
 	if len(unknown) > 1 {
 		noun = "parameters"
 	}
-	return errcode.UnknownParameter.Wrap(illegalArgument("request [%s] contains unrecognized %s: %s", r.path, noun, strings.Join(list, ", ")))
+	return codes.UnknownParameter.Wrap(illegalArgument("request [%s] contains unrecognized %s: %s", r.path, noun, strings.Join(list, ", ")))
 }
 
 func anything(string, string) error { return nil }

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"unicode/utf8"
 
-	"jeton/internal/errcode"
+	"jeton/internal/codes"
 	"jeton/internal/text/strictjson"
 )
 
@@ -90,7 +90,7 @@ func (p *parser) field(key string, target any) error {
 	case target == nil && p.byHand:
 		return unparsable("failed to parse " + p.name + ". unexpected field [" + key + "]")
 	case target == nil:
-		return errcode.UnknownField.Wrap(p.refuse("unknown field [%s]", key))
+		return codes.UnknownField.Wrap(p.refuse("unknown field [%s]", key))
 	}
 	if read, ok := target.(reader); ok {
 		return read()

@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/person"
-	"jeton/internal/resource"
-	"jeton/internal/rolemapping"
+	"jeton/model/person"
+	"jeton/model/resource"
+	"jeton/model/rolemapping"
+	"jeton/model/token"
 	"jeton/security"
-	"jeton/security/token"
 )
 
 // $ann is the session of a person whose group gives her the role viewer.

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // hasPrivilegesBody's maps are written in the order of their keys.

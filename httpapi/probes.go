@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"jeton/admin"
-	"jeton/internal/clustersettings"
+	"jeton/model/clustersettings"
+	"jeton/ops"
 	"jeton/security"
 )
 
@@ -58,7 +58,7 @@ func (s *server) ready(ctx context.Context, r *request) (answer, error) {
 const lostMajority = "docs/operate/recovery.md#recover-from-a-lost-majority"
 
 // whyNoLeader explains why there is no leader, as far as this node sees, and what to do.
-func whyNoLeader(r admin.VoterStatus) string {
+func whyNoLeader(r ops.VoterStatus) string {
 	switch {
 	case r.Voters == 0:
 		return "no leader: this node is still starting: try again in a moment"
@@ -88,7 +88,7 @@ func listed(names []string) string {
 
 // freshnessChecks show what a node bases its decisions on. They never fail: without a lease a
 // node is slower, but it still decides.
-func freshnessChecks(f admin.Freshness) []probeCheck {
+func freshnessChecks(f ops.Freshness) []probeCheck {
 	const asks = "each decision costs a round trip to the leader"
 	lease := probeCheck{name: "lease", note: f.Lease.Round(100*time.Millisecond).String() + " left"}
 	if f.Lease <= 0 {
@@ -108,7 +108,7 @@ func freshnessChecks(f admin.Freshness) []probeCheck {
 
 // resilienceCheck shows how many voters the cluster can lose. It never fails: a node can decide
 // until a majority is lost.
-func resilienceCheck(r admin.Resilience) probeCheck {
+func resilienceCheck(r ops.Resilience) probeCheck {
 	const name = "failure_tolerance"
 	switch {
 	case !r.Known:

@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"jeton/internal/resource"
 	"jeton/internal/text/timevalue"
+	"jeton/model/resource"
 	"jeton/security"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"jeton/httpapi/response"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 const renewalPath = "/_jeton/renewal"

@@ -5,9 +5,9 @@ import (
 	"net/url"
 	"strings"
 
-	"jeton/internal/requirement"
+	"jeton/model/gateway"
+	"jeton/model/service"
 	"jeton/security"
-	"jeton/security/service"
 )
 
 // statedRequirement is what a gateway requires of a caller, and how it wants callers to be challenged.
@@ -92,19 +92,19 @@ func sameQuery(a, b string) bool {
 }
 
 func parseRequirement(text string) (statedRequirement, error) {
-	parameters, err := requirement.Parse(text)
+	parameters, err := gateway.ParseRequirement(text)
 	want := statedRequirement{text: text}
 	for _, p := range parameters {
 		switch p.Name {
-		case requirement.Users:
+		case gateway.ParamUsers:
 			want.Users = p.Value == "true"
-		case requirement.Challenge:
+		case gateway.ParamChallenge:
 			want.basicOnly = true
-		case requirement.Service:
+		case gateway.ParamService:
 			want.service = p.Value
-		case requirement.TokenHeader:
+		case gateway.ParamTokenHeader:
 			want.tokenHeader = p.Value
-		case requirement.Audience:
+		case gateway.ParamAudience:
 			want.Audience = p.Value
 		default:
 			want.Conditions = append(want.Conditions, security.GatewayCondition{Kind: security.GatewayConditionKind(p.Name), Values: p.Values()})

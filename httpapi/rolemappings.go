@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
-	"jeton/internal/resource"
-	"jeton/internal/rolemapping"
+	"jeton/model/resource"
+	"jeton/model/rolemapping"
 	"jeton/security"
 )
 

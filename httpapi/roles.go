@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 
+	"jeton/model/account"
 	"jeton/security"
-	"jeton/security/account"
 )
 
 // roles returns the roles that exist; see users. A descriptor marshals itself.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"jeton/internal/resource"
-	"jeton/security/account"
+	"jeton/model/account"
+	"jeton/model/resource"
 )
 
 // handler calls the domain for a request that was authenticated and checked against its route.

@@ -8,9 +8,8 @@ import (
 	"strings"
 
 	"jeton/client/tokentext"
-	"jeton/internal/headers"
+	"jeton/model/service"
 	"jeton/security"
-	"jeton/security/service"
 )
 
 // checkPath is for gateways that can state only a path. The service's name follows it, and then the
@@ -21,7 +20,7 @@ const checkPath = "/_jeton/check/"
 const keyHeader = "X-Api-Key"
 
 const (
-	// anyPathHeader is true if the path has not decided. Otherwise the gateway removes headers.Path.
+	// anyPathHeader is true if the path has not decided. Otherwise the gateway removes service.PathHeaders.
 	anyPathHeader = "X-Jeton-Any-Path"
 	// tokenHeaderHeader tells a guard that has stated a wrong token_header the right one.
 	tokenHeaderHeader = "X-Jeton-Token-Header"
@@ -66,7 +65,7 @@ func callersRequest(method, target string, h http.Header) service.Request {
 	_, query, _ := strings.Cut(target, "?")
 	return service.Request{
 		Method: method, Target: target,
-		Override: headers.Override(h, query), Rerouted: headers.Reroutes(h, target), Preflight: headers.IsPreflight(method, h),
+		Override: service.MethodOverride(h, query), Rerouted: service.HeadersReroute(h, target), Preflight: service.IsPreflight(method, h),
 	}
 }
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"jeton/internal/clustersettings"
+	"jeton/model/clustersettings"
 )
 
 // clusterSettings returns the settings that are set and, if asked for, the defaults of the

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/clustersettings"
-	"jeton/internal/errcode"
+	"jeton/internal/codes"
 	"jeton/internal/text/wildcard"
+	"jeton/model/clustersettings"
 )
 
 // settingsParser reads the settings of a body, which may be nested, flat, or
@@ -126,7 +126,7 @@ func allKnown(section string, list []sentSetting) error {
 	for _, s := range list {
 		if len(s.names()) == 0 && !s.resetsMany() {
 			f := illegalArgument("%s setting [%s], not recognized%s", section, s.name, meantSetting(s.name))
-			f.code, f.details = errcode.UnknownSetting, url.Values{"setting": {s.name}}
+			f.code, f.details = codes.UnknownSetting, url.Values{"setting": {s.name}}
 			return f
 		}
 	}

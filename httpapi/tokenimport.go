@@ -5,7 +5,7 @@ import (
 	"context"
 	"encoding/json"
 
-	"jeton/security/keyfile"
+	"jeton/model/keyfile"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/security/keyfile"
+	"jeton/model/keyfile"
 )
 
 func TestAnImportDecodesNoMoreKeysThanItTakesToRefuseIt(t *testing.T) {

@@ -3,7 +3,7 @@ package httpapi
 import (
 	"context"
 
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // These routes take a token's value in a body, because URLs are logged.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"jeton/admin"
 	"jeton/httpapi/response"
+	"jeton/ops"
 	"jeton/security"
 )
 
@@ -26,7 +26,7 @@ func (s *server) verifyNodes(ctx context.Context, r *request) (answer, error) {
 	return ok(body), err
 }
 
-func verifiedNodeOf(n admin.VerifiedNode) response.VerifiedNode {
+func verifiedNodeOf(n ops.VerifiedNode) response.VerifiedNode {
 	body := response.VerifiedNode{
 		ID: n.ID, Name: n.Name, Files: "unchecked", State: "unchecked",
 		Damage: n.Damage, Repaired: n.Cured, Differences: n.Differences, Reason: n.Absence,

@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"jeton/admin"
-	"jeton/internal/system/connlimit"
+	"jeton/internal/system/sockets"
+	"jeton/model/account"
+	"jeton/ops"
 	"jeton/security"
-	"jeton/security/account"
-	"jeton/security/query"
+	"jeton/store/query"
 )
 
 const createToken = "POST /_security/service/elastic/fleet-server/credential/token HTTP/1.1\r\nHost: jeton\r\nConnection: close\r\nAuthorization: " + asElastic + "\r\n"
@@ -78,7 +78,7 @@ func TestABodyLongerThanTheLimitIs413(t *testing.T) {
 func TestALargeBodyThatDoesNotArriveGivesItsPlaceToAnother(t *testing.T) {
 	w := newWorld()
 	s := newServer(Config{Security: w.Service, Admin: w.admin, RequestTimeout: 10 * time.Second})
-	s.largeBodies = connlimit.New(1)
+	s.largeBodies = sockets.NewLimiter(1)
 	server := httptest.NewServer(s.handler())
 	defer server.Close()
 	address := server.Listener.Addr().String()
@@ -276,8 +276,8 @@ func everyRefusal() []error {
 		&security.ArgumentError{Reason: "why"}, &security.ValidationError{Reasons: []string{"why"}}, security.ErrTooLarge,
 		&account.DescriptorError{Reason: "why"}, &account.DescriptorError{Reason: "why", Validation: true},
 		&query.Error{Reason: "why"}, &query.Error{Reason: "[1:1] why", Syntax: true},
-		&admin.NodeError{Kind: admin.NodeUnknown, Reason: "why"}, &admin.NodeError{Kind: admin.NodeConflict, Reason: "why"},
-		&admin.NodeError{Kind: admin.NodeInvalid, Reason: "why"}, &admin.NodeError{Kind: admin.NodeDenied, Reason: "why"},
+		&ops.NodeError{Kind: ops.NodeUnknown, Reason: "why"}, &ops.NodeError{Kind: ops.NodeConflict, Reason: "why"},
+		&ops.NodeError{Kind: ops.NodeInvalid, Reason: "why"}, &ops.NodeError{Kind: ops.NodeDenied, Reason: "why"},
 	}
 	for name, err := range failures {
 		if name != "bug" && name != "abort" {
@@ -289,7 +289,7 @@ func everyRefusal() []error {
 
 func TestReadyzSaysWhyANodeIsNotReady(t *testing.T) {
 	for id, c := range map[string]struct{ want, inDetail string }{
-		"no-leader": {security.ErrNoLeader.Error(), whyNoLeader(admin.VoterStatus{Voters: 3, Unreachable: []string{"node1", "node2"}})},
+		"no-leader": {security.ErrNoLeader.Error(), whyNoLeader(ops.VoterStatus{Voters: 3, Unreachable: []string{"node1", "node2"}})},
 		"bug":       {internalError().reason, internalError().reason},
 	} {
 		w := newWorld()

@@ -15,17 +15,14 @@ import (
 	"sync"
 	"time"
 
-	"jeton/admin"
+	"jeton/auth/files"
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/comparison"
-	"jeton/internal/freshness"
 	"jeton/internal/system/machine"
+	"jeton/model/token"
+	"jeton/ops"
+	"jeton/ops/comparison"
 	"jeton/security"
-	"jeton/security/rolefile"
-	"jeton/security/token"
-	"jeton/security/tokenfile"
-	"jeton/security/userfile"
 )
 
 // world has the real services of node0, with a log that only node0 writes and reads. node1
@@ -35,12 +32,12 @@ import (
 // Every world has the records that setup creates.
 type world struct {
 	*security.Service
-	admin    *admin.Service
+	admin    *ops.Service
 	log      directLog
 	silent   []string       // ids of the members that do not answer
 	onAsk    func()         // if set, called before the members are asked
 	overview *peer.Overview // nil: no leader has sent one
-	stats    admin.NodeStats
+	stats    ops.NodeStats
 }
 
 var failures = map[string]error{
@@ -113,7 +110,7 @@ var begun = sync.OnceValues(func() ([][]byte, *strings.Replacer) {
 	})
 	ca, err := peer.NewCA("jeton")
 	must(err)
-	_, err = w.admin.BootstrapCluster(context.Background(), admin.Bootstrap{
+	_, err = w.admin.BootstrapCluster(context.Background(), ops.Bootstrap{
 		UUID: "Xk2", Name: "jeton", CA: fsm.CA{Certificate: string(ca.Certificate), Key: fsm.Sensitive(ca.Key)},
 		Password: token.SecretFrom("changeme"), Node: members{w}.Self().Node,
 	})
@@ -162,7 +159,7 @@ func newWorld(change ...func(*security.Config)) *world {
 func emptyWorld(change ...func(*security.Config)) *world {
 	w := &world{
 		log: directLog{state: fsm.New()}, silent: []string{"id3"},
-		stats:    admin.NodeStats{Version: "1.0.0", CPUPercent: 3, RAMPercent: 61, HeapPercent: -1, Load1m: 0.5, Load5m: 0.25, Load15m: 0.1, LeaseMillis: 4567},
+		stats:    ops.NodeStats{Version: "1.0.0", CPUPercent: 3, RAMPercent: 61, HeapPercent: -1, Load1m: 0.5, Load5m: 0.25, Load15m: 0.1, LeaseMillis: 4567},
 		overview: &peer.Overview{FailureTolerance: 1, Expected: 1, Members: map[string]peer.MemberHealth{"id0": {Healthy: true, Silence: 120}, "id1": {Healthy: true}, "id2": {Healthy: true}}},
 	}
 	hashing, err := token.ParseAlgorithm("pbkdf2_1000")
@@ -178,17 +175,17 @@ func emptyWorld(change ...func(*security.Config)) *world {
 	}
 	w.Service, err = security.New(security.ServiceConfig{Config: config})
 	must(err)
-	w.admin = admin.New(admin.Config{
+	w.admin = ops.New(ops.Config{
 		Security: w.Service, Peers: members{w}, State: w.log.state, PasswordHashing: hashing,
-		Stats:        func() admin.NodeStats { return w.stats },
-		Certificates: func() admin.NodeCertificates { return admin.NodeCertificates{} },
+		Stats:        func() ops.NodeStats { return w.stats },
+		Certificates: func() ops.NodeCertificates { return ops.NodeCertificates{} },
 		NewCA: func(name string) (fsm.CA, error) {
 			ca, err := peer.NewCA(name)
 			return fsm.CA{Certificate: string(ca.Certificate), Key: fsm.Sensitive(ca.Key)}, err
 		},
 		Now: config.Now, Logger: slog.New(slog.DiscardHandler),
 		Compare:     w.compare,
-		VerifyFiles: func(context.Context) admin.FileReport { return admin.FileReport{FilesChecked: true} },
+		VerifyFiles: func(context.Context) ops.FileReport { return ops.FileReport{FilesChecked: true} },
 	})
 	return w
 }
@@ -211,17 +208,17 @@ func (w *world) compare(ctx context.Context) (verdicts []comparison.Verdict, err
 var node0 = sync.OnceValue(func() nodeFiles { return filesIn("testdata/node0") })
 
 type nodeFiles struct {
-	tokens *tokenfile.Store
-	users  *userfile.Store
-	roles  *rolefile.Store
+	tokens *files.TokenStore
+	users  *files.UserStore
+	roles  *files.RoleStore
 }
 
-func filesIn(dir string) (files nodeFiles) {
+func filesIn(dir string) (paths nodeFiles) {
 	log := slog.New(slog.DiscardHandler)
-	files.tokens = tokenfile.OpenOn(machine.Machine{}, filepath.Join(dir, "service_tokens"), log)
-	files.users = userfile.OpenOn(machine.Machine{}, dir, dir, log)
-	files.roles = rolefile.OpenOn(machine.Machine{}, filepath.Join(dir, "roles.yml"), log)
-	return files
+	paths.tokens = files.OpenTokens(machine.Machine{}, filepath.Join(dir, "service_tokens"), log)
+	paths.users = files.OpenUsers(machine.Machine{}, dir, dir, log)
+	paths.roles = files.OpenRoles(machine.Machine{}, filepath.Join(dir, "roles.yml"), log)
+	return paths
 }
 
 func must(err error) {
@@ -268,17 +265,17 @@ func (l *directLog) ReadIndex(ctx context.Context) (uint64, error) {
 }
 
 // Permit implements security.Log.
-func (l *directLog) Permit() freshness.Permit {
-	return freshness.Permit{Epoch: l.state.Current().Epoch(), Lease: true}
+func (l *directLog) Permit() peer.ReadPermit {
+	return peer.ReadPermit{Epoch: l.state.Current().Epoch(), Lease: true}
 }
 
-// members are the world's members as admin.Peers.
+// members are the world's members as ops.Peers.
 type members struct{ w *world }
 
-// Self implements admin.Peers.
+// Self implements ops.Peers.
 func (m members) Self() peer.Member { return m.Members()[0] }
 
-// Members implements admin.Peers.
+// Members implements ops.Peers.
 func (m members) Members() []peer.Member {
 	var all []peer.Member
 	for i := range 4 {
@@ -290,7 +287,7 @@ func (m members) Members() []peer.Member {
 	return all
 }
 
-// Ask implements admin.Peers. Every member that answers says what node0 would.
+// Ask implements ops.Peers. Every member that answers says what node0 would.
 func (m members) Ask(ctx context.Context, topic string, body []byte) []peer.Answer {
 	if m.w.onAsk != nil {
 		m.w.onAsk()
@@ -314,7 +311,7 @@ func (w *world) topics() map[string]func(context.Context, []byte) ([]byte, error
 	return topics
 }
 
-// Overview implements admin.Peers.
+// Overview implements ops.Peers.
 func (m members) Overview() (peer.Overview, bool) {
 	if m.w.overview == nil {
 		return peer.Overview{}, false
@@ -322,19 +319,19 @@ func (m members) Overview() (peer.Overview, bool) {
 	return *m.w.overview, true
 }
 
-// EncodeJoinToken implements admin.Peers.
+// EncodeJoinToken implements ops.Peers.
 func (members) EncodeJoinToken(string, token.Secret) (string, error) { return "jeton-join-1", nil }
 
-// Remove implements admin.Peers.
+// Remove implements ops.Peers.
 func (members) Remove(ctx context.Context, _ string) error { return failure(ctx) }
 
-// Leave implements admin.Peers.
+// Leave implements ops.Peers.
 func (members) Leave(ctx context.Context) error { return failure(ctx) }
 
-// TransferLeadership implements admin.Peers.
+// TransferLeadership implements ops.Peers.
 func (members) TransferLeadership(ctx context.Context, _ string) error { return failure(ctx) }
 
-// SetVoting implements admin.Peers.
+// SetVoting implements ops.Peers.
 func (m members) SetVoting(ctx context.Context, id string, vote bool) error {
 	if err := failure(ctx); err != nil {
 		return err

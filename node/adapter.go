@@ -11,16 +11,15 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"jeton/admin"
 	"jeton/cluster"
+	"jeton/cluster/clocks"
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/clocks"
-	"jeton/internal/clustersettings"
-	"jeton/internal/diskspace"
-	"jeton/internal/freshness"
+	"jeton/internal/capacity"
+	"jeton/model/clustersettings"
+	"jeton/model/token"
+	"jeton/ops"
 	"jeton/security"
-	"jeton/security/token"
 )
 
 // adapter connects security and admin with cluster: each sees the other through its own
@@ -30,10 +29,10 @@ type adapter struct {
 	self        peer.Node
 	state       *fsm.Machine
 	security    *security.Service // set before the cluster is opened, as is admin
-	admin       *admin.Service
+	admin       *ops.Service
 	certs       *certificates
 	clock       *clocks.Clock
-	diskSpace   func() diskspace.Reading
+	diskSpace   func() capacity.DiskReading
 	cluster     atomic.Pointer[cluster.Cluster]
 	names       sync.Map                            // id → peer.Node, the latest that the state knew
 	leaving     atomic.Bool                         // this node asked to be removed
@@ -49,7 +48,7 @@ type adapter struct {
 
 var (
 	_ security.Log     = (*adapter)(nil)
-	_ admin.Peers      = (*adapter)(nil)
+	_ ops.Peers        = (*adapter)(nil)
 	_ cluster.Machine  = (*fsm.Machine)(nil)
 	_ cluster.Registry = registry{}
 )
@@ -89,19 +88,19 @@ func (a *adapter) ReadIndex(ctx context.Context) (index uint64, err error) {
 }
 
 // Permit implements security.Log.
-func (a *adapter) Permit() freshness.Permit {
+func (a *adapter) Permit() peer.ReadPermit {
 	if c := a.cluster.Load(); c != nil && a.clock.WhyBehind() == "" {
 		return c.Permit()
 	}
-	return freshness.Permit{}
+	return peer.ReadPermit{}
 }
 
-// Remove implements admin.Peers.
+// Remove implements ops.Peers.
 func (a *adapter) Remove(ctx context.Context, id string) error {
 	return a.do(func(c *cluster.Cluster) error { return c.Remove(ctx, id) })
 }
 
-// Leave implements admin.Peers.
+// Leave implements ops.Peers.
 func (a *adapter) Leave(ctx context.Context) error {
 	a.leaving.Store(true) // before this node can learn of its removal
 	err := a.Remove(ctx, a.self.ID)
@@ -111,12 +110,12 @@ func (a *adapter) Leave(ctx context.Context) error {
 	return err
 }
 
-// SetVoting implements admin.Peers.
+// SetVoting implements ops.Peers.
 func (a *adapter) SetVoting(ctx context.Context, id string, vote bool) error {
 	return a.do(func(c *cluster.Cluster) error { return c.SetVoting(ctx, id, vote) })
 }
 
-// Overview implements admin.Peers.
+// Overview implements ops.Peers.
 func (a *adapter) Overview() (peer.Overview, bool) {
 	c := a.cluster.Load()
 	if c == nil {
@@ -129,7 +128,7 @@ func (a *adapter) Overview() (peer.Overview, bool) {
 	return o, ok
 }
 
-// TransferLeadership implements admin.Peers.
+// TransferLeadership implements ops.Peers.
 func (a *adapter) TransferLeadership(ctx context.Context, id string) error {
 	return a.do(func(c *cluster.Cluster) error { return c.TransferLeadership(ctx, id) })
 }
@@ -175,7 +174,7 @@ func (a *adapter) withdraw(reason string) {
 	a.cluster.Store(nil)
 }
 
-// Self implements admin.Peers.
+// Self implements ops.Peers.
 func (a *adapter) Self() peer.Member {
 	for _, m := range a.Members() {
 		if m.ID == a.self.ID {
@@ -193,7 +192,7 @@ func (a *adapter) own() peer.Node {
 	return a.self
 }
 
-// Members implements admin.Peers: Raft's servers, with the names and
+// Members implements ops.Peers: Raft's servers, with the names and
 // addresses that the state knows.
 func (a *adapter) Members() []peer.Member {
 	c := a.cluster.Load()
@@ -221,7 +220,7 @@ func (a *adapter) node(id string) peer.Node {
 	return peer.Node{ID: id, Name: id}
 }
 
-// Ask implements admin.Peers.
+// Ask implements ops.Peers.
 func (a *adapter) Ask(ctx context.Context, topic string, body []byte) []peer.Answer {
 	c := a.cluster.Load()
 	if c == nil {
@@ -234,7 +233,7 @@ func (a *adapter) Ask(ctx context.Context, topic string, body []byte) []peer.Ans
 	return answers
 }
 
-// EncodeJoinToken implements admin.Peers.
+// EncodeJoinToken implements ops.Peers.
 func (a *adapter) EncodeJoinToken(id string, secret token.Secret) (string, error) {
 	// The CA is never nil here: the token's own entry was applied before.
 	state := a.state.Current()

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"jeton/auth/audit"
 	"jeton/httpapi"
-	"jeton/security/audit"
 )
 
 // auditLog is the files of the audit log. Events that are easy to cause must not push out

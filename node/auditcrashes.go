@@ -10,10 +10,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/auth/audit"
 	"jeton/httpapi"
 	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
-	"jeton/security/audit"
 )
 
 // The name of a crashRecord's file in coverageDir says whether the node has shut down gracefully. Unlike a write,

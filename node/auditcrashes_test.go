@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/security/audit"
+	"jeton/auth/audit"
 )
 
 func minute(n int) time.Time { return time.Date(2027, 1, 4, 0, n, 0, 0, time.UTC) }

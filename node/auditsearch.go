@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"jeton/security/audit"
+	"jeton/auth/audit"
 )
 
 // searchableLog is an auditLog with the gaps that crashes and failed syncs have left in all its files.

@@ -15,12 +15,12 @@ import (
 	"sync"
 	"time"
 
-	"jeton/admin/backup"
-	"jeton/internal/diskspace"
-	"jeton/internal/problem"
+	"jeton/internal/capacity"
+	"jeton/internal/codes"
 	"jeton/internal/system/localfile"
+	"jeton/model/token"
 	"jeton/node/settings"
-	"jeton/security/token"
+	"jeton/ops/backup"
 )
 
 const (
@@ -63,14 +63,14 @@ func (b *backups) read() backupStats {
 }
 
 // warning reports that scheduled backups fail. A single failure may come from an election.
-func (b *backups) warning() problem.Problem {
+func (b *backups) warning() codes.Problem {
 	switch stats := b.read(); {
 	case !stats.noRoom && stats.failing >= 2:
-		return problem.BackupsFail.At(b.n.Name(), "scheduled backups fail at "+b.n.Name(), "look for the cause in that node's log")
+		return codes.ProblemBackupsFail.At(b.n.Name(), "scheduled backups fail at "+b.n.Name(), "look for the cause in that node's log")
 	case !stats.noRoom:
-		return problem.Problem{}
+		return codes.Problem{}
 	}
-	return problem.BackupsFail.At(b.n.Name(), "scheduled backups fail at "+b.n.Name()+": another backup would leave too little room on the disk of path.data",
+	return codes.ProblemBackupsFail.At(b.n.Name(), "scheduled backups fail at "+b.n.Name()+": another backup would leave too little room on the disk of path.data",
 		"enlarge the disk, move old backups off it, including any of a previous cluster, and lower backup.keep, or set backup.path to another disk")
 }
 
@@ -104,7 +104,7 @@ func (b *backups) one(ctx context.Context) bool {
 	name, size, err := b.write(ctx, s)
 	sizeErr := backup.CheckSize(size)
 	b.mu.Lock()
-	_, b.stats.noRoom = errors.AsType[*diskspace.Error](err)
+	_, b.stats.noRoom = errors.AsType[*capacity.DiskError](err)
 	if err == nil && sizeErr == nil {
 		b.stats.last, b.stats.size, b.stats.took = began, size, time.Since(began)
 		b.stats.failing = 0
@@ -153,7 +153,7 @@ func (b *backups) write(ctx context.Context, s settings.Settings) (path string, 
 	stamp := time.UnixMilli(made.Made).UTC().Format(backupNameTime)
 	path = filepath.Join(backupDir(s), fmt.Sprintf(backupName, stamp, made.State.Index(), made.State.Cluster().UUID))
 	_, size, err = backup.WriteFile(path, false, passphrase.Reveal(), func(w io.Writer) error {
-		_, err := made.WriteTo(b.n.reserve.Writer(diskspace.BulkFiles, backupDir(s), w))
+		_, err := made.WriteTo(b.n.reserve.Writer(capacity.ForBulkFiles, backupDir(s), w))
 		return err
 	})
 	return path, size, err

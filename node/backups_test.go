@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/admin/backup"
 	"jeton/node/settings"
+	"jeton/ops/backup"
 )
 
 func wantPruned(t *testing.T, files []string, keep int, written string, left ...string) {

@@ -17,8 +17,8 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/testing/story"
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
 )
 
 // These benchmarks measure the upper limits: the libraries that Jeton uses, without Jeton.

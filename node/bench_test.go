@@ -18,11 +18,11 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/files"
 	"jeton/internal/testing/story"
+	"jeton/model/token"
 	"jeton/node"
 	"jeton/node/nodetest"
-	"jeton/security/token"
-	"jeton/security/tokenfile"
 )
 
 // What these benchmarks measure, and what not, is in docs/internals/benchmarks.md.
@@ -165,7 +165,7 @@ func addFileToken(b *testing.B, c *nodetest.Cluster, n *nodetest.Node) string {
 	if err != nil {
 		b.Fatal(err)
 	}
-	if _, err := tokenfile.Create(n.ServiceTokens(), made.Account(), made.Name, hash); err != nil {
+	if _, err := files.CreateToken(n.ServiceTokens(), made.Account(), made.Name, hash); err != nil {
 		b.Fatal(err)
 	}
 	c.Eventually("the file token to work", func() error {

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"jeton/admin"
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/ops"
 )
 
 // shipped is the production code as the search of CA rotations calls it: the state machine, a
@@ -28,7 +28,7 @@ type shipped struct {
 	wrong    variant
 	machines map[past]*fsm.Machine
 	disks    []disk
-	words    []admin.NodeCertificates
+	words    []ops.NodeCertificates
 	commands []fsm.Command
 	lookings map[looked]view
 	tended   map[looked]tending
@@ -85,7 +85,7 @@ func newShipped(t testing.TB, cas int, wrong variant) *shipped {
 		t: t, dir: t.TempDir(), wrong: wrong,
 		machines: map[past]*fsm.Machine{}, lookings: map[looked]view{}, tended: map[looked]tending{},
 		issues: map[past]uint8{}, accepts: map[accepting]bool{}, steps: map[asked]int{},
-		disks: make([]disk, 1), words: make([]admin.NodeCertificates, 1),
+		disks: make([]disk, 1), words: make([]ops.NodeCertificates, 1),
 	}
 	var err error
 	s.key, err = peer.NewKey()
@@ -218,7 +218,7 @@ func (s *shipped) look(of uint8, p past) view {
 	if s.wrong != answersByMemory {
 		v.disk = s.disk(s.onDisk(c))
 	}
-	v.word = intern(&s.words, func(o admin.NodeCertificates) bool {
+	v.word = intern(&s.words, func(o ops.NodeCertificates) bool {
 		return o.Issuer == word.Issuer && o.Version == word.Version && slices.Equal(o.Trusted, word.Trusted)
 	}, word)
 	s.lookings[key] = v
@@ -314,13 +314,13 @@ func (s *shipped) next(a asked) int {
 		return at
 	}
 	r := s.machine(a.past).Current().CARotation()
-	var nodes []admin.NodeCA
+	var nodes []ops.NodeCA
 	for i, word := range a.answers {
 		silent := word == 0
 		if a.members&(1<<i) == 0 || silent && s.wrong == silentNotAwaited {
 			continue
 		}
-		n := admin.NodeCA{ID: strconv.Itoa(i), Name: strconv.Itoa(i), Answers: !silent, NodeCertificates: s.words[word]}
+		n := ops.NodeCA{ID: strconv.Itoa(i), Name: strconv.Itoa(i), Answers: !silent, NodeCertificates: s.words[word]}
 		if s.wrong == finishUnrenewed && r.Next == nil {
 			n.Issuer = r.Fingerprint
 		}
@@ -330,7 +330,7 @@ func (s *shipped) next(a asked) int {
 		nodes = append(nodes, n)
 	}
 	at := -1
-	if c := admin.NextCAStep(r, nodes); c != nil {
+	if c := ops.NextCAStep(r, nodes); c != nil {
 		if s.wrong == formerStep {
 			c = nameless(c)
 		}

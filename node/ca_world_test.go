@@ -3,7 +3,7 @@ package node
 import (
 	"fmt"
 
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 const (

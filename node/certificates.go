@@ -15,11 +15,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"jeton/admin"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/system/localfile"
 	"jeton/node/settings"
+	"jeton/ops"
 )
 
 // certificates are this node's certificate and the CAs that it trusts. The certificate
@@ -172,17 +172,17 @@ func (c *certificates) persist() error {
 func (c *certificates) caPEM() ([]byte, error) { return os.ReadFile(c.id.path(caFile)) }
 
 // report is what this node reports to the others about its certificates.
-func (c *certificates) report() admin.NodeCertificates {
+func (c *certificates) report() ops.NodeCertificates {
 	pair := c.certificate()
 	if pair == nil {
-		return admin.NodeCertificates{} // it has not joined yet
+		return ops.NodeCertificates{} // it has not joined yet
 	}
 	if err := c.persist(); err != nil {
 		c.log.Warn("cannot save the cluster's CA certificates; trying again", "error", err)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return admin.NodeCertificates{
+	return ops.NodeCertificates{
 		Trusted: c.kept.fingerprints(),
 		Version: c.kept.version,
 		Issuer:  peer.Fingerprint(pair.Certificate[len(pair.Certificate)-1]),

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"jeton/cluster"
-	"jeton/internal/clocks"
+	"jeton/cluster/clocks"
 )
 
 // clockFile has the time that the node had reached when it last ran.

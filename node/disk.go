@@ -3,7 +3,7 @@ package node
 import (
 	"time"
 
-	"jeton/internal/diskspace"
+	"jeton/internal/capacity"
 )
 
 // watchDisk measures the disk in its own goroutine, so that a disk that hangs delays no health
@@ -23,11 +23,11 @@ func (n *Node) watchDisk() {
 const diskInterval = 5 * time.Second
 
 // diskSpace returns the latest measurement.
-func (n *Node) diskSpace() diskspace.Reading {
+func (n *Node) diskSpace() capacity.DiskReading {
 	if d := n.disk.Load(); d != nil {
 		return *d
 	}
-	return diskspace.Reading{}
+	return capacity.DiskReading{}
 }
 
 // snapshotOverdue is security.Config.SnapshotOverdue.
@@ -39,12 +39,12 @@ func (a *adapter) snapshotOverdue() bool {
 // auditSpace returns audit.Options.CheckSpace for a file of the audit log.
 func (n *Node) auditSpace(file int) func(dir string, size int) error {
 	return func(dir string, size int) error {
-		use := diskspace.BulkFiles
+		use := capacity.ForBulkFiles
 		switch {
 		case n.ctx.Err() != nil:
-			use = diskspace.LastEvents
+			use = capacity.ForLastEvents
 		case file == changesFile:
-			use = diskspace.Changes
+			use = capacity.ForChanges
 		}
 		return n.reserve.CheckWrite(use, dir, size)
 	}

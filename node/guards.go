@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"jeton/cluster"
-	"jeton/internal/lending"
 	"jeton/internal/system/localfile"
+	"jeton/protect/lending"
 )
 
 // lentFile is an empty file in the data directory. It exists while guards may hold leases from this node,

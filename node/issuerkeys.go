@@ -3,13 +3,13 @@ package node
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"jeton/node/internal/keyfetch"
+	"jeton/auth/jwt"
 	"jeton/security"
 )
 
 // keepKeys fetches the keys of issuers while this node leads.
 func (n *Node) keepKeys() {
-	fetcher := keyfetch.New(n.opts.ConfigDir)
+	fetcher := jwt.NewKeyFetcher(n.opts.ConfigDir)
 	fetcher.Dial, fetcher.Lookup = n.opts.Machine.DialContext, n.opts.Machine.LookupNetIP
 	n.security.KeepKeys(n.ctx, security.KeySource{Fetch: fetcher.Fetch, Leads: n.Leads, Log: n.log})
 }

@@ -8,8 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"jeton/admin"
-	"jeton/node/internal/kubernetes"
+	"jeton/ops"
 )
 
 const (
@@ -25,7 +24,7 @@ const (
 // kubernetes.stateful_set is set. No request depends on it, nor on the API server.
 type pod struct {
 	n   *Node
-	api *kubernetes.API
+	api *kubernetesAPI
 	set string // the StatefulSet's name
 
 	published   string // the CA certificates in the ConfigMap
@@ -38,7 +37,7 @@ func (n *Node) openPod() (*pod, error) {
 	if set == "" {
 		return nil, nil
 	}
-	api, err := kubernetes.InCluster()
+	api, err := kubernetesInCluster()
 	if err != nil {
 		return nil, fmt.Errorf("setting [kubernetes.stateful_set]: %w", err)
 	}
@@ -139,14 +138,14 @@ func (p *pod) publishCA(ctx context.Context) error {
 func (p *pod) removeSurplus(ctx context.Context) error {
 	overview, _ := p.n.cluster.Overview()
 	for _, m := range p.n.adapter.Members() {
-		if health, known := overview.Members[m.ID]; !known || !health.Silent() || !kubernetes.Surplus(m.Name, p.set, kubernetes.MinReplicas) {
+		if health, known := overview.Members[m.ID]; !known || !health.Silent() || !isSurplusPod(m.Name, p.set, minReplicas) {
 			continue
 		}
 		replicas, err := p.api.Replicas(ctx, p.set)
 		if err != nil {
 			return err
 		}
-		if kubernetes.Surplus(m.Name, p.set, replicas) {
+		if isSurplusPod(m.Name, p.set, replicas) {
 			p.n.log.Info("removing "+m.Name+" from the cluster, because its StatefulSet was scaled down", "id", m.ID, "replicas", replicas)
 			return p.n.admin.LocalRemoveNode(ctx, m.Node)
 		}
@@ -164,10 +163,10 @@ func (n *Node) WaitUntilDispensable(ctx context.Context) {
 	var logged time.Time
 	for sawMajority := time.Now(); ; {
 		voters := n.pod.votersToProtect(ctx)
-		if kubernetes.HasMajority(voters) {
+		if podsHaveMajority(voters) {
 			sawMajority = time.Now()
 		}
-		awaited := kubernetes.Awaited(n.Name(), voters)
+		awaited := awaitedPods(n.Name(), voters)
 		if len(awaited) == 0 || time.Since(sawMajority) > majorityLost {
 			return
 		}
@@ -188,12 +187,12 @@ func (n *Node) WaitUntilDispensable(ctx context.Context) {
 // votersToProtect returns the cluster's voters, or none if waiting would not help them. What an
 // unreachable API server cannot say is assumed to be as in an update: this pod, and no other, is
 // being deleted.
-func (p *pod) votersToProtect(ctx context.Context) []kubernetes.Voter {
+func (p *pod) votersToProtect(ctx context.Context) []podVoter {
 	switch replicas, err := p.api.Replicas(ctx, p.set); {
-	case errors.Is(err, kubernetes.ErrDenied): // uninstalling may delete the Role first
+	case errors.Is(err, errKubernetesDenied): // uninstalling may delete the Role first
 		p.n.log.Warn("this pod cannot read its StatefulSet, so it stops without regard to the others", "error", err)
 		return nil
-	case err == nil && replicas < kubernetes.MinReplicas:
+	case err == nil && replicas < minReplicas:
 		return nil
 	}
 	deadlines := map[string]time.Time{}
@@ -205,11 +204,11 @@ func (p *pod) votersToProtect(ctx context.Context) []kubernetes.Voter {
 		deadlines[m.Name] = deadline
 	}
 	// The members are asked last, so that the answers are fresh when the node stops.
-	members := slices.DeleteFunc(p.n.admin.LocalNodes(ctx), func(m admin.Node) bool { return !m.Voter })
-	voters := make([]kubernetes.Voter, len(members))
+	members := slices.DeleteFunc(p.n.admin.LocalNodes(ctx), func(m ops.Node) bool { return !m.Voter })
+	voters := make([]podVoter, len(members))
 	for i, m := range members {
-		healthy := m.State == admin.StateOK || m.State == admin.StateLeader
-		voters[i] = kubernetes.Voter{Name: m.Name, Answers: m.Answers, Healthy: healthy, Deadline: deadlines[m.Name]}
+		healthy := m.State == ops.StateOK || m.State == ops.StateLeader
+		voters[i] = podVoter{Name: m.Name, Answers: m.Answers, Healthy: healthy, Deadline: deadlines[m.Name]}
 	}
 	return voters
 }

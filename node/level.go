@@ -6,7 +6,7 @@ import (
 
 	"jeton/cluster/raftstore"
 	"jeton/fsm"
-	"jeton/internal/problem"
+	"jeton/internal/codes"
 )
 
 // maxLevel is the highest feature level to which this node lets the cluster rise. The node still applies
@@ -39,17 +39,17 @@ func (n *Node) storedLevel() int {
 }
 
 // levelWarning says what node.max_feature_level holds back, or that it cannot keep an upgrade reversible.
-func (n *Node) levelWarning() problem.Problem {
+func (n *Node) levelWarning() codes.Problem {
 	limit, supported, current := n.opts.Settings.NodeMaxFeatureLevel, n.state.Level(), n.state.Current().Level()
 	reset := fmt.Sprintf("set it to %d or remove it", current)
 	switch {
 	case limit == 0 || limit == supported:
-		return problem.Problem{}
+		return codes.Problem{}
 	case limit > supported:
-		return problem.LevelLimited.At(n.Name(), fmt.Sprintf("node.max_feature_level of %s is %d and has no effect, because its release supports only level %d", n.Name(), limit, supported), reset)
+		return codes.ProblemLevelLimited.At(n.Name(), fmt.Sprintf("node.max_feature_level of %s is %d and has no effect, because its release supports only level %d", n.Name(), limit, supported), reset)
 	case limit < current:
-		return problem.LevelLimited.At(n.Name(), fmt.Sprintf("node.max_feature_level of %s is %d, but the cluster is already at level %d and cannot go back", n.Name(), limit, current), reset)
+		return codes.ProblemLevelLimited.At(n.Name(), fmt.Sprintf("node.max_feature_level of %s is %d, but the cluster is already at level %d and cannot go back", n.Name(), limit, current), reset)
 	}
-	return problem.LevelLimited.At(n.Name(), fmt.Sprintf("%s holds the feature level at %d, although its release supports %d", n.Name(), limit, supported),
+	return codes.ProblemLevelLimited.At(n.Name(), fmt.Sprintf("%s holds the feature level at %d, although its release supports %d", n.Name(), limit, supported),
 		"remove node.max_feature_level once you need no rollback")
 }

@@ -7,12 +7,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"jeton/admin/backup"
 	"jeton/cluster/raftstore"
 	"jeton/fsm"
-	"jeton/internal/memory"
-	"jeton/internal/problem"
+	"jeton/internal/capacity"
+	"jeton/internal/codes"
 	"jeton/internal/text/bytesize"
+	"jeton/ops/backup"
 )
 
 // memoryInterval is short, so that the node soon follows a resize of its container.
@@ -21,7 +21,7 @@ const memoryInterval = 2 * time.Second
 // openMemory judges by the size of the stored data. Loading that data may get the node killed, so the log must name
 // the cause first.
 func (n *Node) openMemory() {
-	n.memory = &memory.Watch{
+	n.memory = &capacity.MemoryWatch{
 		Node: n.Name(), Machine: n.opts.Machine, Refuses: n.opts.RefuseGrowth, EntrySize: backup.MaxSize / fsm.MaxStagedChunks,
 		SmallestVoter: n.smallestVoter,
 	}
@@ -60,12 +60,12 @@ func (n *Node) watchMemory() {
 	}
 }
 
-func (n *Node) memoryWarning() problem.Problem {
+func (n *Node) memoryWarning() codes.Problem {
 	state := n.state.Current()
 	if r := n.memory.Read(state.Size()); r.Low() { // first, because largestPart reads all tallies
 		return r.Warning(largestPart(state))
 	}
-	return problem.Problem{}
+	return codes.Problem{}
 }
 
 // largestPart names the namespace that takes most of the state, unless what belongs to no namespace takes more.
@@ -90,11 +90,11 @@ func largestPart(state *fsm.State) string {
 const largeState = backup.MaxSize / 10 * 9
 
 // backupSizeWarning comes only from the leader, because it is the same at every node.
-func (n *Node) backupSizeWarning() problem.Problem {
+func (n *Node) backupSizeWarning() codes.Problem {
 	if c := n.adapter.cluster.Load(); c == nil || !c.Leads() || n.state.Current().Size() <= largeState {
-		return problem.Problem{}
+		return codes.Problem{}
 	}
-	return problem.StateLarge.New(
+	return codes.ProblemStateLarge.New(
 		fmt.Sprintf("the cluster's state takes over %s, and a backup of over %s cannot be restored", bytesize.Rounded(largeState), bytesize.Rounded(backup.MaxSize)),
 		"delete what is no longer needed, or move some namespaces to a second cluster; `jeton budget` lists the largest")
 }

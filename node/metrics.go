@@ -13,9 +13,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/common/expfmt"
 
-	"jeton/admin"
+	"jeton/auth/audit"
 	"jeton/httpapi"
-	"jeton/security/audit"
+	"jeton/ops"
 )
 
 // metrics are the numbers of GET /metrics. Only the metrics*.go files use Prometheus. They
@@ -207,11 +207,11 @@ type certReading struct {
 	renewals, failures        uint64
 	pairBad, casBad           bool
 	pairFailures, casFailures uint64
-	stage                     admin.CAStage
+	stage                     ops.CAStage
 }
 
 func (n *Node) certReading() certReading {
-	r := certReading{renewals: n.certs.renewals.Load(), failures: n.certs.failures.Load(), stage: admin.CAStageOf(n.state.Current())}
+	r := certReading{renewals: n.certs.renewals.Load(), failures: n.certs.failures.Load(), stage: ops.CAStageOf(n.state.Current())}
 	if own := n.certs.certificate(); own != nil {
 		r.node = own.Leaf
 		r.ca = n.certs.follow().certs[0]
@@ -268,7 +268,7 @@ func (c *certCollector) Collect(out chan<- prometheus.Metric) {
 	add(c.bad, prometheus.GaugeValue, oneIf(now.casBad), "certificate_authorities")
 	add(c.reloads, prometheus.CounterValue, float64(now.pairFailures), "certificate")
 	add(c.reloads, prometheus.CounterValue, float64(now.casFailures), "certificate_authorities")
-	for _, stage := range []admin.CAStage{admin.CAIdle, admin.CAPrepared, admin.CATrusting, admin.CARenewing} {
+	for _, stage := range []ops.CAStage{ops.CAIdle, ops.CAPrepared, ops.CATrusting, ops.CARenewing} {
 		add(c.rotation, prometheus.GaugeValue, oneIf(now.stage == stage), string(stage))
 	}
 }

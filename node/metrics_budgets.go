@@ -3,7 +3,7 @@ package node
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"jeton/internal/budget"
+	"jeton/auth/budget"
 )
 
 // budgetCollector has the usage of each budget. It comes from the replicated state, so every node reports it.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // callCollector has the calls of services that this node has decided, and those that its guards have reported.

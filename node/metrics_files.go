@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"jeton/security/userfile"
+	"jeton/auth/files"
 )
 
 var (
@@ -19,7 +19,7 @@ func (n *Node) fileMetrics() []prometheus.Metric {
 		"service_tokens": n.files.Invalid().Exist() || n.files.Unreadable(),
 		"roles.yml":      n.roles.Invalid().Exist() || n.roles.Unreadable(),
 	}
-	for _, file := range []string{userfile.UsersFile, userfile.RolesFile} {
+	for _, file := range []string{files.UsersFile, files.UsersRolesFile} {
 		invalid[file] = n.users.Invalid(file).Exist() || slices.Contains(n.users.Unreadable(), file)
 	}
 	all := []prometheus.Metric{prometheus.MustNewConstMetric(restartBlockedDesc, prometheus.GaugeValue, oneIf(n.findings.restartBlocked.Load() != nil))}

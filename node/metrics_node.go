@@ -8,16 +8,15 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"jeton/admin"
 	"jeton/cluster"
 	"jeton/cluster/peer"
-	"jeton/internal/clustersettings"
-	"jeton/internal/diskspace"
-	"jeton/internal/lending"
-	"jeton/internal/memory"
+	"jeton/internal/capacity"
 	"jeton/internal/overload"
 	"jeton/internal/system/machine"
+	"jeton/model/clustersettings"
 	"jeton/node/internal/clientport"
+	"jeton/ops"
+	"jeton/protect/lending"
 )
 
 // reading has the values for one scrape.
@@ -28,8 +27,8 @@ type reading struct {
 	backups     backupStats
 	clients     clientport.Stats
 	clockOffset time.Duration
-	disk        diskspace.Reading
-	memory      memory.Reading
+	disk        capacity.DiskReading
+	memory      capacity.MemoryReading
 	sawOther    bool // a node of another cluster
 	expiring    expiringTokens
 	files       []prometheus.Metric
@@ -111,7 +110,7 @@ func (n *Node) reading() reading {
 }
 
 // stats are this node's figures for the APIs about nodes.
-func (n *Node) stats() admin.NodeStats {
+func (n *Node) stats() ops.NodeStats {
 	s := machineStats(n.opts.Version)
 	s.AuditEnabled = new(n.audit != nil)
 	if n.provider != nil {
@@ -305,8 +304,8 @@ func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 }
 
 // machineStats returns the machine's load and memory use on Linux; -1 is unknown.
-func machineStats(version string) admin.NodeStats {
-	s := admin.NodeStats{Version: version, CPUPercent: -1, RAMPercent: machine.UsedMemoryPercent(), HeapPercent: -1, Load1m: -1, Load5m: -1, Load15m: -1}
+func machineStats(version string) ops.NodeStats {
+	s := ops.NodeStats{Version: version, CPUPercent: -1, RAMPercent: machine.UsedMemoryPercent(), HeapPercent: -1, Load1m: -1, Load5m: -1, Load15m: -1}
 	if data, err := os.ReadFile("/proc/loadavg"); err == nil {
 		_, _ = fmt.Sscan(string(data), &s.Load1m, &s.Load5m, &s.Load15m)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // maxSeries bounds the services or tokens of one namespace in a metric.

@@ -4,8 +4,7 @@ import (
 	"encoding/json"
 
 	"jeton/fsm"
-	"jeton/internal/servicelint"
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // unprotectedServices counts the services that callers without a credential can use.
@@ -26,7 +25,7 @@ func countUnprotected(state *fsm.State, previous *unprotectedServices) *unprotec
 		_ = json.Unmarshal(record.Fields.JSON, &s) // a node has encoded it
 		if s.Mode == service.Observe {
 			n.observed++
-		} else if servicelint.Unprotected(s) {
+		} else if service.Unprotected(s) {
 			n.public++
 		}
 	}

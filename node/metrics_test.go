@@ -21,29 +21,28 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"jeton/admin"
+	"jeton/auth/audit"
 	"jeton/cluster"
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
 	"jeton/fsm"
 	"jeton/httpapi"
-	"jeton/internal/clustersettings"
-	"jeton/internal/diskspace"
-	"jeton/internal/lending"
-	"jeton/internal/memory"
+	"jeton/internal/capacity"
+	"jeton/internal/codes"
 	"jeton/internal/overload"
-	"jeton/internal/problem"
 	"jeton/internal/system/machine"
 	"jeton/internal/testing/testkit"
+	"jeton/model/clustersettings"
+	"jeton/model/service"
 	"jeton/node/internal/clientport"
 	"jeton/node/settings"
-	"jeton/security/audit"
-	"jeton/security/service"
+	"jeton/ops"
+	"jeton/protect/lending"
 )
 
 // measured returns readings in which all numbers differ.
 func measured() *metrics {
-	watch := &memory.Watch{Refuses: true, Machine: machine.Machine{MeasureMemory: func() machine.Memory { return machine.Memory{Limit: 174, High: machine.Unlimited} }}}
+	watch := &capacity.MemoryWatch{Refuses: true, Machine: machine.Machine{MeasureMemory: func() machine.Memory { return machine.Memory{Limit: 174, High: machine.Unlimited} }}}
 	return newMetrics("1.2.3", newNodeCollector(func() reading {
 		return reading{
 			index:      101,
@@ -54,7 +53,7 @@ func measured() *metrics {
 			holders:   []prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/web/host1", "192.0.2.1:50001", "192.0.2.2:50002")},
 			settings:  clustersettings.Auth{Consistency: clustersettings.Quorum, Lease: 5 * time.Second},
 			guards:    lending.Status{Sessions: []lending.Session{{HasLease: true}, {}}, Delays: 151},
-			disk:      diskspace.Reading{Disk: machine.Disk{Bytes: 172, FreeBytes: 171}},
+			disk:      capacity.DiskReading{Disk: machine.Disk{Bytes: 172, FreeBytes: 171}},
 			memory:    watch.Measure(173),
 			lateness:  overload.Lateness{Recent: 181 * time.Millisecond, Stalled: 182 * time.Second},
 			shed:      [overload.NumClasses]uint64{183, 184, 185, 186, 187, 188},
@@ -70,14 +69,14 @@ func measured() *metrics {
 			members:       []peer.Member{{Voter: true}, {Voter: true, Leader: true}, {}},
 			replicas:      115,
 			leaderReports: true,
-			overview:      peer.Overview{FailureTolerance: 116, Members: map[string]peer.MemberHealth{"a": {Silence: -1, Problem: problem.Unrepaired.At("a", "its log is empty", "")}, "b": {}}},
+			overview:      peer.Overview{FailureTolerance: 116, Members: map[string]peer.MemberHealth{"a": {Silence: -1, Problem: codes.ProblemUnrepaired.At("a", "its log is empty", "")}, "b": {}}},
 		}
 	}), newCertCollector(func() certReading {
 		return certReading{
 			node: &x509.Certificate{NotBefore: time.Unix(101, 0), NotAfter: time.Unix(201, 0)},
 			http: &x509.Certificate{NotBefore: time.Unix(102, 0), NotAfter: time.Unix(202, 0)},
 			ca:   &x509.Certificate{NotBefore: time.Unix(103, 0), NotAfter: time.Unix(203, 0)}, renewals: 204, failures: 205,
-			pairBad: true, pairFailures: 206, casFailures: 207, stage: admin.CARenewing,
+			pairBad: true, pairFailures: 206, casFailures: 207, stage: ops.CARenewing,
 		}
 	}), newAuditCollector(func() audit.Stats {
 		return audit.Stats{Events: 114, Dropped: 115, WriteErrors: 116, Queued: 117}
@@ -278,7 +277,7 @@ func everythingMeasured(t *testing.T) measurable {
 	m.registry.Unregister(newNodeCollector(nil))
 	m.registry.MustRegister(newNodeCollector(func() reading {
 		r := n.reading()
-		r.overview.Slow = map[string]problem.Problem{"a": problem.CommitsStalled.At("node0", "", "")}
+		r.overview.Slow = map[string]codes.Problem{"a": codes.ProblemCommitsStalled.At("node0", "", "")}
 		return r
 	}))
 	n.adapter.holders.Store(&[]prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/api/host1", "192.0.2.1:50001", "192.0.2.2:50002")})

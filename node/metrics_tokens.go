@@ -7,9 +7,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"jeton/fsm"
-	"jeton/internal/finding"
+	"jeton/model/account"
+	"jeton/ops/finding"
 	"jeton/security"
-	"jeton/security/account"
 )
 
 // inUseFor is how long a token counts as in use after its last use. It covers a monthly job.

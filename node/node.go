@@ -19,29 +19,26 @@ import (
 	"sync/atomic"
 	"time"
 
-	"jeton/admin"
+	"jeton/auth/files"
+	"jeton/auth/oidc"
 	"jeton/client/dnscache"
 	"jeton/cluster"
+	"jeton/cluster/clocks"
 	"jeton/cluster/peer"
 	"jeton/console"
 	"jeton/fsm"
 	"jeton/httpapi"
-	"jeton/internal/clocks"
-	"jeton/internal/comparison"
-	"jeton/internal/diskspace"
+	"jeton/internal/capacity"
 	"jeton/internal/integrity"
-	"jeton/internal/memory"
-	"jeton/internal/oidc"
 	"jeton/internal/overload"
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
+	"jeton/model/token"
 	"jeton/node/internal/clientport"
 	"jeton/node/settings"
+	"jeton/ops"
+	"jeton/ops/comparison"
 	"jeton/security"
-	"jeton/security/rolefile"
-	"jeton/security/token"
-	"jeton/security/tokenfile"
-	"jeton/security/userfile"
 )
 
 // FeatureLevel is the highest feature level that this release supports.
@@ -94,12 +91,12 @@ type Node struct {
 	clock    *clocks.Clock
 	secret   *peer.JoinSecret // nil without one
 	state    *fsm.Machine
-	files    *tokenfile.Store
-	users    *userfile.Store
-	roles    *rolefile.Store
+	files    *files.TokenStore
+	users    *files.UserStore
+	roles    *files.RoleStore
 	adapter  *adapter
 	security *security.Service
-	admin    *admin.Service
+	admin    *ops.Service
 	cluster  *cluster.Cluster
 	client   *clientport.Port // nil until it listens
 	url      string           // for clients
@@ -114,9 +111,9 @@ type Node struct {
 	contacts contacts     // with other clusters
 	rejoined bool         // it was a member before this start
 
-	reserve *diskspace.Reserve
-	disk    atomic.Pointer[diskspace.Reading] // nil until it has been measured
-	memory  *memory.Watch
+	reserve *capacity.DiskReserve
+	disk    atomic.Pointer[capacity.DiskReading] // nil until it has been measured
+	memory  *capacity.MemoryWatch
 
 	supervisor *supervisor
 	replaced   atomic.Bool // another run takes this run's place
@@ -170,9 +167,9 @@ func (n *Node) start(ctx context.Context) error {
 	if err := localfile.MkdirAll(n.opts.ConfigDir); err != nil {
 		n.log.Debug("cannot create the config directory", "error", err)
 	}
-	n.files = tokenfile.OpenOn(n.opts.Machine, filepath.Join(n.opts.ConfigDir, "service_tokens"), n.log)
-	n.users = userfile.OpenOn(n.opts.Machine, n.opts.ConfigDir, s.PathData, n.log)
-	n.roles = rolefile.OpenOn(n.opts.Machine, filepath.Join(n.opts.ConfigDir, "roles.yml"), n.log)
+	n.files = files.OpenTokens(n.opts.Machine, filepath.Join(n.opts.ConfigDir, "service_tokens"), n.log)
+	n.users = files.OpenUsers(n.opts.Machine, n.opts.ConfigDir, s.PathData, n.log)
+	n.roles = files.OpenRoles(n.opts.Machine, filepath.Join(n.opts.ConfigDir, "roles.yml"), n.log)
 	// Bind both ports before publishing any address: with port 0 only the listener
 	// knows the port.
 	peers, err := n.listenForPeers()
@@ -223,7 +220,7 @@ func (n *Node) start(ctx context.Context) error {
 	n.certs.now, n.adapter.clock = n.clock.Now, n.clock
 	n.log.Info("other nodes and clients connect to this node at its published addresses",
 		"transport", n.adapter.self.TransportAddress, "http", published, "not_published", settings.OtherAddresses(s.TransportPublish(), s.HTTPPublish()))
-	n.reserve = &diskspace.Reserve{Node: s.NodeName, Dir: s.PathData, Machine: n.opts.Machine}
+	n.reserve = &capacity.DiskReserve{Node: s.NodeName, Dir: s.PathData, Machine: n.opts.Machine}
 	if err := n.startAudit(ctx, id); err != nil {
 		return errors.Join(err, peers.Close())
 	}
@@ -320,7 +317,7 @@ func (n *Node) openServices() error {
 	if err != nil {
 		return err
 	}
-	n.admin = admin.New(admin.Config{
+	n.admin = ops.New(ops.Config{
 		Security:        n.security,
 		Peers:           n.adapter,
 		State:           n.state,

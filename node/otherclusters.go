@@ -9,9 +9,8 @@ import (
 
 	"jeton/cluster/formation"
 	"jeton/cluster/peer"
-	"jeton/internal/problem"
+	"jeton/internal/codes"
 	"jeton/internal/system/logthrottle"
-	"jeton/internal/system/unreachable"
 )
 
 // contactLasts is how long a contact with another cluster is reported. Every member connects to
@@ -42,20 +41,20 @@ func (n *Node) metOtherCluster(other peer.OtherCluster) {
 	case other.Incoming && c.loggedIn.Due(logthrottle.Own):
 		n.log.Warn(n.expectedElsewhere().String())
 	case !other.Incoming && c.loggedOut.Due(logthrottle.Own):
-		n.log.Warn("a node of another cluster answers at a member's address; `jeton status` names the member, and "+unreachable.SecondCluster+" has the remedy", "cluster", other.Name, "host", other.Host)
+		n.log.Warn("a node of another cluster answers at a member's address; `jeton status` names the member, and "+peer.SecondClusterSection+" has the remedy", "cluster", other.Name, "host", other.Host)
 	}
 }
 
 // expectedElsewhere returns a warning while another cluster keeps connecting to this node.
-func (n *Node) expectedElsewhere() problem.Problem {
+func (n *Node) expectedElsewhere() codes.Problem {
 	c := &n.contacts
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if time.Since(c.incoming) > contactLasts {
-		return problem.Problem{}
+		return codes.Problem{}
 	}
 	cause := fmt.Sprintf("another cluster, [%s], expects one of its members at the address of %s, and connects from %s", c.caller.Name, n.Name(), c.caller.Host)
-	return problem.SecondCluster.At(n.Name(), cause, "if "+n.Name()+" was that member and lost its data, stop it and follow "+unreachable.SecondCluster)
+	return codes.ProblemSecondCluster.At(n.Name(), cause, "if "+n.Name()+" was that member and lost its data, stop it and follow "+peer.SecondClusterSection)
 }
 
 // seesOtherCluster reports whether there was a recent contact, or a seed host belongs to another cluster.
@@ -67,11 +66,11 @@ func (n *Node) seesOtherCluster() bool {
 }
 
 // bootstrapLeftOn returns a warning if a member of several was restarted with --bootstrap.
-func (n *Node) bootstrapLeftOn() problem.Problem {
+func (n *Node) bootstrapLeftOn() codes.Problem {
 	if !n.opts.Bootstrap || !n.rejoined || len(n.adapter.Members()) < 2 {
-		return problem.Problem{}
+		return codes.Problem{}
 	}
-	return problem.BootstrapOn.At(n.Name(), n.Name()+" was started with --bootstrap, so it would start a second cluster after losing its data",
+	return codes.ProblemBootstrapOn.At(n.Name(), n.Name()+" was started with --bootstrap, so it would start a second cluster after losing its data",
 		"remove the flag, for example from /etc/default/jeton, and restart it")
 }
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"jeton/internal/codes"
 	"jeton/internal/overload"
-	"jeton/internal/problem"
 	"jeton/internal/system/logthrottle"
 )
 
@@ -37,12 +37,12 @@ func (n *Node) runGate() error {
 	return nil
 }
 
-func (n *Node) latenessWarning() problem.Problem {
+func (n *Node) latenessWarning() codes.Problem {
 	late := n.gate.Lateness()
 	if late.Lasted < lastingLateness {
-		return problem.Problem{}
+		return codes.Problem{}
 	}
-	return problem.Late.At(n.Name(), fmt.Sprintf("%s has been late for %v, recently by up to %v: it is overloaded, lacks CPU time or was paused",
+	return codes.ProblemLate.At(n.Name(), fmt.Sprintf("%s has been late for %v, recently by up to %v: it is overloaded, lacks CPU time or was paused",
 		n.Name(), late.Lasted.Round(time.Second), late.Recent.Round(time.Millisecond)), "see docs/operate/overload.md")
 }
 

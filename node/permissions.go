@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"jeton/internal/problem"
+	"jeton/internal/codes"
 	"jeton/internal/system/localfile"
 	"jeton/node/settings"
 )
@@ -50,7 +50,7 @@ func (n *Node) watchPermissions() {
 		return
 	}
 	cause, remedy := localfile.WrongOwner(err, n.id.dir, n.opts.ConfigDir)
-	p := problem.RestartBlocked.At(n.Name(), fmt.Sprintf("%s works, but cannot start again: %v%s", n.Name(), err, cause),
+	p := codes.ProblemRestartBlocked.At(n.Name(), fmt.Sprintf("%s works, but cannot start again: %v%s", n.Name(), err, cause),
 		"do not stop the node; "+cmp.Or(remedy, "correct the permissions of that path"))
 	if n.findings.restartBlocked.Swap(&p) == nil {
 		n.log.Error(p.String())

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/clustersettings"
+	"jeton/model/clustersettings"
 )
 
 // If the old answers may last too long to wait for them, the recovery reports it, and the new

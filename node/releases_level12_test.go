@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/fleet"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
+	"jeton/protect/fleet"
 )
 
 // goldenLevel12 is what a release has stored of feature levels 8 to 12. Its credentials have long

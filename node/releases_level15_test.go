@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/lending"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
+	"jeton/protect/lending"
 )
 
 // goldenLevel15 is what a release has stored of feature levels 13 to 15. test/releases describes the fields.

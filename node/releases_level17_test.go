@@ -16,9 +16,9 @@ import (
 	"jeton/internal/integrity"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/model/service"
 	"jeton/node"
 	"jeton/node/nodetest"
-	"jeton/security/service"
 )
 
 // goldenLevel17 is what a release has stored of feature levels 16 and 17, and of a fault that passes.

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/admin/backup"
 	"jeton/fsm"
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
+	"jeton/ops/backup"
 )
 
 // goldenLevel7 is what a release has stored of feature levels 5 to 7. Sessions, renewed tokens and

@@ -11,8 +11,8 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/testing/story"
+	"jeton/model/service"
 	"jeton/node/nodetest"
-	"jeton/security/service"
 )
 
 // goldenServices is what a release said about its services.

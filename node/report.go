@@ -4,16 +4,16 @@ import (
 	"strings"
 	"time"
 
-	"jeton/admin"
-	"jeton/internal/problem"
+	"jeton/internal/codes"
+	"jeton/ops"
 )
 
 // report is what this node tells the others about itself.
-func (n *Node) report() admin.NodeReport {
-	damage, secondCluster := n.integrityProblem(), problem.Problem{}
-	warnings := []problem.Problem{n.clock.Hold(n.Name()), n.bootstrapLeftOn(), n.diskSpace().Warning(n.Name()), n.backups.warning(), n.repairWarning(), n.latenessWarning(), n.levelWarning()}
+func (n *Node) report() ops.NodeReport {
+	damage, secondCluster := n.integrityProblem(), codes.Problem{}
+	warnings := []codes.Problem{n.clock.Hold(n.Name()), n.bootstrapLeftOn(), n.diskSpace().Warning(n.Name()), n.backups.warning(), n.repairWarning(), n.latenessWarning(), n.levelWarning()}
 	warnings = append(warnings, n.reserve.SnapshotWarning(), n.memoryWarning(), n.backupSizeWarning())
-	// Nodes of 0.9.0 expect the sentences sorted as admin.NodeReport.split sorts them.
+	// Nodes of 0.9.0 expect the sentences sorted as ops.NodeReport.split sorts them.
 	if len(n.adapter.Members()) == 1 {
 		secondCluster = n.expectedElsewhere()
 	} else {
@@ -21,20 +21,20 @@ func (n *Node) report() admin.NodeReport {
 	}
 	if n.provider != nil {
 		if warning := n.provider.Warning(); warning != "" {
-			warnings = append(warnings, problem.ClientSecret.At(n.Name(), "at "+n.Name()+", "+warning, ""))
+			warnings = append(warnings, codes.ProblemClientSecret.At(n.Name(), "at "+n.Name()+", "+warning, ""))
 		}
 	}
-	warnings = problem.Existing(append(warnings, n.invalidTLSFiles()...)...)
-	return admin.NodeReport{
-		ClockOffset: n.clock.Offset(), Settings: n.opts.Settings.MustAgree(), Problems: append(problem.Existing(damage, secondCluster), warnings...),
-		Integrity: damage.String(), SecondCluster: secondCluster.String(), Warnings: problem.Sentences(warnings),
+	warnings = codes.ExistingProblems(append(warnings, n.invalidTLSFiles()...)...)
+	return ops.NodeReport{
+		ClockOffset: n.clock.Offset(), Settings: n.opts.Settings.MustAgree(), Problems: append(codes.ExistingProblems(damage, secondCluster), warnings...),
+		Integrity: damage.String(), SecondCluster: secondCluster.String(), Warnings: codes.ProblemSentences(warnings),
 	}
 }
 
 // invalidTLSFiles reports the configured TLS files that the node could not reload.
-func (n *Node) invalidTLSFiles() (problems []problem.Problem) {
+func (n *Node) invalidTLSFiles() (problems []codes.Problem) {
 	add := func(paths ...string) {
-		problems = append(problems, problem.FileInvalid.At(n.Name(), n.Name()+" cannot load the TLS files "+strings.Join(paths, ", ")+", and keeps using their previous content",
+		problems = append(problems, codes.ProblemFileInvalid.At(n.Name(), n.Name()+" cannot load the TLS files "+strings.Join(paths, ", ")+", and keeps using their previous content",
 			"correct them before you restart the node, because it cannot start with them; its log has the details"))
 	}
 	if bad, _ := n.client.PairHealth(); bad {
@@ -60,7 +60,7 @@ func (n *Node) warnOfDifferences() {
 		}
 	}
 	n.certs.caughtUp.Store(true)
-	for _, warning := range problem.Existing(n.bootstrapLeftOn(), n.levelWarning()) {
+	for _, warning := range codes.ExistingProblems(n.bootstrapLeftOn(), n.levelWarning()) {
 		n.log.Warn(warning.String())
 	}
 	for _, difference := range n.admin.LocalDifferences(n.ctx) {

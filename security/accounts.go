@@ -6,12 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/internal/resource"
-	"jeton/security/account"
-	"jeton/security/internal/listing"
-	"jeton/security/internal/stored"
-	"jeton/security/query"
+	"jeton/model/account"
+	"jeton/model/resource"
+	"jeton/store/query"
 )
 
 // The types of service accounts.
@@ -152,7 +151,7 @@ func (s *recordsService) QueryServiceAccounts(ctx context.Context, who Identity,
 	if err := s.core.CheckTLS(featureServiceAccounts); err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
-	search, err := query.Parse(body, listing.AccountFields)
+	search, err := query.Parse(body, query.AccountFields)
 	if err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
@@ -160,7 +159,7 @@ func (s *recordsService) QueryServiceAccounts(ctx context.Context, who Identity,
 	if err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
-	return listing.Run(ctx, accountIndex(state, visible), search, shownAccount)
+	return query.RunListing(ctx, accountIndex(state, visible), search, shownAccount)
 }
 
 // accountIndex returns the index of the visible user-managed accounts.
@@ -174,7 +173,7 @@ func accountIndex(state *fsm.State, v visible) query.Index[*fsm.ServiceAccount] 
 	return query.Index[*fsm.ServiceAccount]{
 		Field: "username", Len: count, Value: at,
 		Name:   func(i int) string { return at(i).Name },
-		Record: func(a *fsm.ServiceAccount) query.Record { return listing.AccountRecord(a, realmType) },
+		Record: func(a *fsm.ServiceAccount) query.Record { return query.AccountRecord(a, realmType) },
 	}
 }
 
@@ -199,5 +198,5 @@ func (s *recordsService) SearchServiceAccounts(ctx context.Context, who Identity
 		return Page[ServiceAccount]{}, err
 	}
 	builtIn := slices.DeleteFunc(builtInAccounts(), func(a ServiceAccount) bool { return !visible.has(a.Principal) })
-	return pageOf(q, listing.Shown(accountIndex(state, visible), shownAccount), indexOf(builtIn, func(a ServiceAccount) string { return a.Principal })), nil
+	return pageOf(q, query.Shown(accountIndex(state, visible), shownAccount), indexOf(builtIn, func(a ServiceAccount) string { return a.Principal })), nil
 }

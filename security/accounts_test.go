@@ -10,8 +10,8 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/testing/servicetest"
-	"jeton/security/account"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/token"
 )
 
 const worker = "apps/worker"

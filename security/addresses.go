@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // Addresses returns the cluster's UUID, and the HTTP addresses that its members publish. Enrolled machines follow

@@ -5,9 +5,8 @@ import (
 	"encoding/json"
 	"time"
 
+	"jeton/auth/files"
 	"jeton/cluster/peer"
-	"jeton/internal/fanout"
-	"jeton/internal/filecompare"
 )
 
 // NodesHeader counts the nodes that a request to all nodes reached: `_nodes` on the wire.
@@ -32,7 +31,7 @@ const (
 	topicFetchKeys   = "fetch_keys"
 	topicClearCache  = "clear_cache"
 	topicClearRealms = "clear_realm_cache"
-	// TopicInfo asks a node about itself. Package admin answers it; this package needs
+	// TopicInfo asks a node about itself. Package ops answers it; this package needs
 	// only the feature level, and who answers.
 	TopicInfo = "info"
 )
@@ -50,7 +49,7 @@ func (s *Core) Topics() map[string]func(ctx context.Context, body []byte) ([]byt
 		topicFileTokens: func(ctx context.Context, account []byte) ([]byte, error) {
 			return json.Marshal(s.directory.FileTokens(ctx, string(account)))
 		},
-		filecompare.Topic:  s.directory.fileDigests,
+		files.CompareTopic: s.directory.fileDigests,
 		topicFileValue:     s.hasFileValue,
 		topicNoteUses:      s.noteUsesNow,
 		topicExpiredTokens: s.listExpiredTokens,
@@ -61,13 +60,13 @@ func (s *Core) Topics() map[string]func(ctx context.Context, body []byte) ([]byt
 }
 
 // ask sends a request to all nodes, and waits at most AskTimeout.
-func ask[T any](ctx context.Context, peers Peers, topic string, body []byte) fanout.Responses[T] {
-	return fanout.Ask[T](ctx, peers.Ask, AskTimeout, topic, body)
+func ask[T any](ctx context.Context, peers Peers, topic string, body []byte) peer.Responses[T] {
+	return peer.AskAll[T](ctx, peers.Ask, AskTimeout, topic, body)
 }
 
 // Tally passes each answer to take, and counts the results.
 func Tally(answers []peer.Answer, take func(peer.Member, []byte) error) NodesHeader {
-	responses := fanout.Decode[fanout.Raw](answers)
+	responses := peer.DecodeResponses[peer.RawResponse](answers)
 	for i, r := range responses {
 		if r.Err == nil {
 			responses[i].Err = take(r.Member, r.Value)
@@ -77,7 +76,7 @@ func Tally(answers []peer.Answer, take func(peer.Member, []byte) error) NodesHea
 }
 
 // nodesHeader counts the responses.
-func nodesHeader[T any](responses fanout.Responses[T]) NodesHeader {
+func nodesHeader[T any](responses peer.Responses[T]) NodesHeader {
 	var failures []NodeFailure
 	for _, r := range responses {
 		if r.Err != nil {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"maps"
 
-	"jeton/internal/lending"
-	"jeton/internal/person"
-	"jeton/security/internal/issuerkeys"
-	"jeton/security/internal/slowhash"
+	"jeton/auth/jwt"
+	"jeton/auth/slowhash"
+	"jeton/model/person"
+	"jeton/protect/lending"
 )
 
 // ServiceConfig is what a Service needs.
@@ -58,7 +58,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 }
 
 // KeySource is what KeepKeys needs from the node.
-type KeySource = issuerkeys.KeySource
+type KeySource = jwt.KeySource
 
 // Directory returns the node's users, accounts and roles.
 func (s *Service) Directory() *directory { return s.directory }

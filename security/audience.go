@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"jeton/fsm"
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // audienceIndex caches the normal forms of oauth.audiences, which can have a thousand entries.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/resource"
-	"jeton/security/token"
+	"jeton/model/resource"
+	"jeton/model/token"
 )
 
 var ordersSpellings = []string{

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // Release 0.9.0 begins the audiences of such a token with an empty marker. Its nodes issue more of them during an upgrade.

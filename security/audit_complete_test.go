@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/resource"
 	"jeton/internal/testing/servicetest"
+	"jeton/model/resource"
 )
 
 // These tests make sure that every decision is audited, also in future code.
@@ -63,7 +63,7 @@ func TestEveryCommandHasAnAuditEvent(t *testing.T) {
 	if len(commands) < 20 {
 		t.Fatalf("found %d commands only", len(commands))
 	}
-	functions(t, "internal/auditevent", func(f *ast.FuncDecl) {
+	functions(t, "../auth/audit", func(f *ast.FuncDecl) {
 		if !slices.Contains([]string{"ChangeBy", "recordChangedBy", "changeOfCluster"}, f.Name.Name) {
 			return
 		}
@@ -77,11 +77,11 @@ func TestEveryCommandHasAnAuditEvent(t *testing.T) {
 		})
 	})
 	for name := range commands {
-		t.Errorf("the command fsm.%s has no case in security/internal/auditevent: add its audit event, or list it as housekeeping", name)
+		t.Errorf("the command fsm.%s has no case in auth/audit: add its audit event, or list it as housekeeping", name)
 	}
 }
 
-// Only these functions may make these calls, here, below internal and in package admin; each of them audits.
+// Only these functions may make these calls, here, below internal and in package ops; each of them audits.
 func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 	allowed := map[string][]string{
 		"p.log.Commit":               {"commit"},
@@ -121,7 +121,7 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 		})
 	}
 	functions(t, ".", check)
-	functions(t, "../admin", check)
+	functions(t, "../ops", check)
 	parts, err := filepath.Glob("internal/*")
 	if err != nil {
 		t.Fatal(err)
@@ -179,7 +179,7 @@ func TestTheDocumentedTableHasEveryChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	changes := map[string]bool{}
-	functions(t, "internal/auditevent", func(f *ast.FuncDecl) {
+	functions(t, "../auth/audit", func(f *ast.FuncDecl) {
 		ast.Inspect(f, func(n ast.Node) bool {
 			call, ok := n.(*ast.CallExpr)
 			if !ok || dotted(call.Fun) != "changed" {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 func TestAcceptedAndRefusedCredentialsAreAudited(t *testing.T) {

@@ -4,9 +4,8 @@ import (
 	"context"
 	"sync"
 
+	"jeton/auth/audit"
 	"jeton/fsm"
-	"jeton/security/audit"
-	"jeton/security/internal/auditevent"
 )
 
 // proposalEvent is the audit event of a command that is being proposed. A revocation takes effect long before its
@@ -32,7 +31,7 @@ func (t *auditTrail) eventOf(ctx context.Context, perm Permission, c fsm.Command
 // needsWatch reports whether see must watch the proposal. Other commands wait for nothing after their commit, and
 // have no differences.
 func (e *proposalEvent) needsWatch() bool {
-	return e.trail.wants(audit.SecurityConfigChange) && (fsm.Revokes(e.command) || auditevent.Replaces(e.command))
+	return e.trail.wants(audit.SecurityConfigChange) && (fsm.Revokes(e.command) || audit.Replaces(e.command))
 }
 
 // watch returns a function that ends the proposal. That function takes the error of the Log, and returns the result.
@@ -69,26 +68,26 @@ func (e *proposalEvent) finish(code fsm.Code, again bool, err error) {
 
 // record describes a record in the background, because the record can be large, and the state waits for see.
 func (e *proposalEvent) record(a fsm.Applied, again bool, err error) {
-	outcome, changed := auditevent.OutcomeOf(a.Code, again, err)
+	outcome, changed := audit.OutcomeOf(a.Code, again, err)
 	if !changed || e.recorded || !e.trail.wants(audit.SecurityConfigChange) {
 		return
 	}
 	e.recorded = true
 	describe := func() {
-		change, r := auditevent.ChangeBy(e.command), requestOf(e.ctx)
+		change, r := audit.ChangeBy(e.command), requestOf(e.ctx)
 		if change.Name == "" {
 			return
 		}
 		change.Outcome = outcome
 		e.trail.record(e.ctx, audit.SecurityConfigChange, e.perm.who, func(event *audit.Event) {
 			event.Change, event.Party = change, partyOf(r, e.perm, e.command, change)
-			event.Restored = auditevent.RestoredBy(a.Before, a.After, e.command)
+			event.Restored = audit.RestoredBy(a.Before, a.After, e.command)
 			if !e.forwarded {
-				event.Differences = auditevent.Differences(a.Before, a.After, e.command)
+				event.Differences = audit.Differences(a.Before, a.After, e.command)
 			}
 		})
 	}
-	if auditevent.Replaces(e.command) {
+	if audit.Replaces(e.command) {
 		e.describing.Go(describe)
 	} else {
 		describe()

@@ -3,8 +3,8 @@ package security
 import (
 	"testing"
 
+	"jeton/auth/audit"
 	"jeton/internal/testing/testkit"
-	"jeton/security/audit"
 )
 
 // slowAuditor takes as long to record a change as wait does.

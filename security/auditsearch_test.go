@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"jeton/security/audit"
+	"jeton/auth/audit"
 )
 
 func TestASearchOfTheAuditLogNamesTheNodesThatItMisses(t *testing.T) {

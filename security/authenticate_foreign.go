@@ -10,7 +10,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // A service may have keys of its own, which Jeton does not know. These functions tell them from Jeton's credentials.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"jeton/internal/testing/testkit"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 func basic(name, password string) string {

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
+	"jeton/auth/replica"
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/internal/replica"
+	"jeton/model/account"
 )
 
 // Authorize is the first step of every operation that changes nothing. Before it refuses, it checks an up-to-date

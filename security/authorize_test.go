@@ -6,15 +6,15 @@ import (
 	"slices"
 	"testing"
 
+	"jeton/auth/audit"
 	"jeton/fsm"
-	"jeton/internal/resource"
 	"jeton/internal/testing/servicetest"
-	"jeton/security/account"
-	"jeton/security/audit"
-	"jeton/security/keyfile"
-	"jeton/security/service"
-	"jeton/security/token"
-	"jeton/security/trust"
+	"jeton/model/account"
+	"jeton/model/keyfile"
+	"jeton/model/resource"
+	"jeton/model/service"
+	"jeton/model/token"
+	"jeton/model/trust"
 )
 
 // useCase calls an operation with arguments that it would refuse, or could not carry out.

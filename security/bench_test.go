@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"testing"
 
-	"jeton/security/audit"
-	"jeton/security/token"
+	"jeton/auth/audit"
+	"jeton/model/token"
 )
 
 // Authenticate alone: the round with the leader is a call that returns at once.

@@ -11,14 +11,14 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/jwt"
 	"jeton/fsm"
-	"jeton/internal/resource"
 	"jeton/internal/testing/servicetest"
 	"jeton/internal/testing/testkit"
-	"jeton/security/internal/trustindex"
-	"jeton/security/keyfile"
-	"jeton/security/service"
-	"jeton/security/token"
+	"jeton/model/keyfile"
+	"jeton/model/resource"
+	"jeton/model/service"
+	"jeton/model/token"
 )
 
 // heap returns the bytes that are in use, and all that were ever allocated.
@@ -226,7 +226,7 @@ func TestAFullNamespaceTakesAboutItsBudgetWhateverItsShape(t *testing.T) {
 	} {
 		machine := fsm.New()
 		servicetest.Apply(t, machine, &fsm.PutIssuer{Issuer: fsm.Issuer{Name: "ci"}})
-		policies, trusts := &policyCache{state: machine, known: map[string]*policy{}}, new(trustindex.Index)
+		policies, trusts := &policyCache{state: machine, known: map[string]*policy{}}, new(jwt.TrustIndex)
 		before, _ := heap()
 		for i := 0; machine.Current().Stored("") < limit; i++ {
 			if code := servicetest.Apply(t, machine, record(fmt.Sprint(i))); code != fsm.OK {

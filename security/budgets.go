@@ -5,17 +5,17 @@ import (
 	"sync"
 	"time"
 
+	"jeton/auth/budget"
+	"jeton/auth/files"
 	"jeton/fsm"
-	"jeton/internal/budget"
-	"jeton/security/account"
-	"jeton/security/rolefile"
+	"jeton/model/account"
 )
 
 // cachedBudgets is the table of budgets for one version of the roles.
 type cachedBudgets struct {
 	table      *budget.Table
 	replicated fsm.RolesVersion
-	file       *rolefile.Roles
+	file       *files.Roles
 }
 
 // budgets returns the table for the delegations of all roles that this node knows.

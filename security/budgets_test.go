@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/budget"
 	"jeton/fsm"
-	"jeton/internal/budget"
-	"jeton/internal/resource"
 	"jeton/internal/testing/testkit"
-	"jeton/security/keyfile"
-	"jeton/security/trust"
+	"jeton/model/keyfile"
+	"jeton/model/resource"
+	"jeton/model/trust"
 )
 
 func (n *node) setBudget(bytes int64) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/security/keyfile"
-	"jeton/security/token"
+	"jeton/model/keyfile"
+	"jeton/model/token"
 )
 
 // maxLeakedTokens bounds the tokens in one text, each of which can cost a slow hash, a signature check or a log entry.

@@ -8,16 +8,15 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/auth/jwt"
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/reason"
-	"jeton/security/account"
-	"jeton/security/internal/jwtverify"
+	"jeton/internal/codes"
+	"jeton/model/account"
+	"jeton/model/keyfile"
+	"jeton/model/token"
+	"jeton/model/workload"
 	"jeton/security/internal/oauthledger"
-	"jeton/security/internal/trustindex"
-	"jeton/security/keyfile"
-	"jeton/security/token"
-	"jeton/security/workload"
 )
 
 // findByKind returns the record that has a value of that kind. It may leave out a record that is not visible.
@@ -166,12 +165,12 @@ func (s *tokensService) findJWT(state *fsm.State, v value, visible visible) foun
 		return found{}
 	}
 	var matches []*fsm.Trust
-	var verified *jwtverify.VerifiedJWT
+	var verified *jwt.VerifiedJWT
 	for _, issuer := range s.core.directory.IssuersOf(state, signed) {
-		if jwt := issuer.Verify(signed); jwt != nil {
-			verified = jwt
+		if presented := issuer.Verify(signed); presented != nil {
+			verified = presented
 			for t := range state.TrustsOfIssuer(issuer.Name) {
-				if visible.has(t.Account) && trustindex.ConditionsOf(t).Match(verified.Claims) {
+				if visible.has(t.Account) && jwt.ConditionsOf(t).Match(verified.Claims) {
 					matches = append(matches, t)
 				}
 			}
@@ -233,7 +232,7 @@ func (s *tokensService) findEnrollment(state *fsm.State, e token.Enrollment) fou
 	switch {
 	case !t.Enrollment().Awaited:
 		f.Advice = advice
-	case why == reason.Expired: // the token's previous secret may be in use
+	case why == codes.ReasonExpired: // the token's previous secret may be in use
 		f.Advice = "the enrollment string has expired unused, so there is nothing to revoke"
 	default:
 		f.revoke = s.revoking(t.Account, &fsm.DeleteServiceToken{Account: t.Account, Name: t.Name, ID: t.ID})

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"slices"
 
-	"jeton/internal/fanout"
-	"jeton/security/account"
-	"jeton/security/token"
+	"jeton/cluster/peer"
+	"jeton/model/account"
+	"jeton/model/token"
 )
 
 // ClearedCache is the answer to a clear-cache request.
@@ -51,7 +51,7 @@ func (s *authService) ClearCache(ctx context.Context, who Identity, cache Cache,
 }
 
 func (s *Core) clearEverywhere(ctx context.Context, topic string, body []byte) ClearedCache {
-	responses := ask[fanout.Raw](ctx, s.peers, topic, body)
+	responses := ask[peer.RawResponse](ctx, s.peers, topic, body)
 	cleared := ClearedCache{ClusterName: s.state.Current().ClusterName(), Names: map[string]string{}, Nodes: nodesHeader(responses)}
 	for _, r := range responses.Successful() {
 		cleared.Names[r.ID] = r.Name

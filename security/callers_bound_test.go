@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/lending"
 	"jeton/internal/testing/testkit"
-	"jeton/security/service"
+	"jeton/model/service"
+	"jeton/protect/lending"
 )
 
 // tokenOf creates an account, and returns the header of its token.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/resource"
-	"jeton/security/service"
+	"jeton/model/resource"
+	"jeton/model/service"
 )
 
 func ordersWith(t *testing.T, text string) *service.Service {

@@ -11,11 +11,11 @@ import (
 	"unicode/utf8"
 
 	"jeton/fsm"
-	"jeton/internal/reason"
-	"jeton/security/account"
-	"jeton/security/internal/lifetime"
-	"jeton/security/token"
-	"jeton/security/workload"
+	"jeton/internal/codes"
+	"jeton/model/account"
+	"jeton/model/lifetime"
+	"jeton/model/token"
+	"jeton/model/workload"
 )
 
 // cause says why a request was refused. It is for the audit log, the service's owner and its guards, and never
@@ -50,9 +50,9 @@ func (c cause) callerAt(service string) (name, tokenName string) {
 
 // noLongerValid refuses a caller whose credential has become invalid during its request.
 func noLongerValid(who Identity) error {
-	why := reason.Revoked
+	why := codes.ReasonRevoked
 	if who.Expires != 0 && who.Expires <= who.directory.now().UnixMilli() {
-		why = reason.Expired
+		why = codes.ReasonExpired
 	}
 	return &AuthenticationError{Kind: TokenExpired, Principal: who.Username, cause: causeFor(why, who)}
 }
@@ -60,24 +60,24 @@ func noLongerValid(who Identity) error {
 // causeOf returns the cause of an *AuthenticationError or a *PermissionError.
 func causeOf(refusal error) cause {
 	if e, ok := errors.AsType[*PermissionError](refusal); ok {
-		return causeFor(cmp.Or(e.Code, reason.NoPrivilege), e.Caller)
+		return causeFor(cmp.Or(e.Code, codes.ReasonNoPrivilege), e.Caller)
 	}
 	e, ok := errors.AsType[*AuthenticationError](refusal)
 	if !ok {
-		return cause{reason: reason.Unavailable}
+		return cause{reason: codes.ReasonUnavailable}
 	}
 	c := e.cause
-	c.reason = cmp.Or(c.reason, usualReasons[e.Kind], reason.UnknownCredential)
+	c.reason = cmp.Or(c.reason, usualReasons[e.Kind], codes.ReasonUnknownCredential)
 	return c
 }
 
 // usualReasons apply if nothing more is known about a refused credential.
 var usualReasons = map[AuthenticationKind]string{
-	MissingCredentials: reason.NoCredential,
-	BadScheme:          reason.MalformedCredential,
-	TokenExpired:       reason.Expired,
-	BadJWT:             reason.UntrustedJWT,
-	NotTried:           reason.Misconfigured,
+	MissingCredentials: codes.ReasonNoCredential,
+	BadScheme:          codes.ReasonMalformedCredential,
+	TokenExpired:       codes.ReasonExpired,
+	BadJWT:             codes.ReasonUntrustedJWT,
+	NotTried:           codes.ReasonMisconfigured,
 }
 
 // withCause adds the cause to the refusal of what a caller has presented. It returns other errors unchanged.
@@ -89,15 +89,15 @@ func (s *Core) withCause(p *presentation, err error) error {
 	state, explained := s.state.Current(), *refused
 	switch k := p.kindIn(s.directory, state); {
 	case refused.Kind == BadUser, k == unknownKind && (p.hasPassword || p.scheme == schemeBasic):
-		explained.cause.reason = reason.UnknownCredential // a password gets no fingerprint
+		explained.cause.reason = codes.ReasonUnknownCredential // a password gets no fingerprint
 	case strings.EqualFold(p.text.Reveal(), "Bearer"): // what is left of a header whose variable was empty
-		explained.cause.reason = reason.NoCredential
+		explained.cause.reason = codes.ReasonNoCredential
 	default:
 		if explained.cause = s.lookUpCause(state, k, p.value); explained.cause.owner == "" {
 			explained.cause.fingerprint, explained.cause.claimed = fingerprint(state, p.text.Reveal()), claimOf(p.bearer)
 		}
 		if explained.cause.reason == "" && refused.Kind == BadScheme { // any scheme may carry an imported key
-			explained.cause.reason = reason.UnknownCredential
+			explained.cause.reason = codes.ReasonUnknownCredential
 		}
 	}
 	return &explained
@@ -122,7 +122,7 @@ func mayHoldPassword(value string) bool {
 func (s *Core) lookUpCause(state *fsm.State, k *kind, v value) cause {
 	switch {
 	case k.name == token.KindImported && s.requireTLS:
-		return cause{reason: reason.Misconfigured}
+		return cause{reason: codes.ReasonMisconfigured}
 	case k.name == token.KindImported:
 		key, _ := v.asKey(s.directory)
 		return s.causeOfToken(state, key.recordIn(s.directory, state), key.proves)
@@ -135,7 +135,7 @@ func (s *Core) lookUpCause(state *fsm.State, k *kind, v value) cause {
 		}
 	case k.name == token.KindJWT:
 		if jwt, err := workload.Parse(v.text.Reveal()); err == nil && !jwt.Expires.IsZero() && !s.now().Before(jwt.Expires) {
-			return cause{reason: reason.Expired}
+			return cause{reason: codes.ReasonExpired}
 		}
 	}
 	return cause{}
@@ -148,34 +148,34 @@ func (s *Core) causeOfToken(state *fsm.State, t *fsm.ServiceToken, proves proof)
 	if !isCurrent && (t == nil || t.Previous == nil || !proves(t.Previous.Hash)) {
 		return cause{}
 	}
-	c := cause{reason: reason.Revoked, owner: t.Account, tokenName: t.Name, isAccount: true}
+	c := cause{reason: codes.ReasonRevoked, owner: t.Account, tokenName: t.Name, isAccount: true}
 	switch a, exists := state.ServiceAccount(t.Account); {
 	case exists && a.Disabled:
-		c.reason = reason.AccountDisabled
+		c.reason = codes.ReasonAccountDisabled
 	case !exists && builtInAccount(t.Account) == nil: // deleting an account revokes its tokens
 	case !isCurrent:
-		c.reason = reason.Rotated
+		c.reason = codes.ReasonRotated
 	case lifetime.HasExpired(t, s.now()):
-		c.reason = reason.Expired
+		c.reason = codes.ReasonExpired
 		s.expiredUses.Note(t, s.budgetOf(state, t.Account), s.now())
 	}
 	return c
 }
 
 func (s *Core) causeOfAccessToken(state *fsm.State, t *fsm.OAuthToken) cause {
-	c := cause{reason: reason.Revoked, owner: t.Owner.Username, isAccount: t.Owner.Realm == realmServiceAccount.Name, service: t.Service}
+	c := cause{reason: codes.ReasonRevoked, owner: t.Owner.Username, isAccount: t.Owner.Realm == realmServiceAccount.Name, service: t.Service}
 	p := parentOf(t.Owner)
 	_, refusal := p.owner(s.directory, state)
 	switch {
 	case errors.Is(refusal, errDisabled):
-		c.reason = reason.AccountDisabled
+		c.reason = codes.ReasonAccountDisabled
 	case t.AccessInvalidatedBy != "":
 	case t.Expires <= s.now().UnixMilli():
-		c.reason = reason.Expired
+		c.reason = codes.ReasonExpired
 	case errors.Is(refusal, errNoRole):
-		c.reason = reason.NoRole
+		c.reason = codes.ReasonNoRole
 	case refusal == nil: // it is valid, but not here
-		c.reason = reason.WrongAudience
+		c.reason = codes.ReasonWrongAudience
 	}
 	switch parent := p.credential.(type) {
 	case *trustCredential:
@@ -183,7 +183,7 @@ func (s *Core) causeOfAccessToken(state *fsm.State, t *fsm.OAuthToken) cause {
 	case *fileTokenCredential:
 		c.tokenName = parent.name
 	case *serviceTokenCredential:
-		if c.tokenName = parent.name; c.reason == reason.Revoked && t.AccessInvalidatedBy == "" {
+		if c.tokenName = parent.name; c.reason == codes.ReasonRevoked && t.AccessInvalidatedBy == "" {
 			record, _ := state.ServiceToken(parent.account, parent.name)
 			c.reason = cmp.Or(s.causeOfToken(state, record, parent.proof).reason, c.reason)
 		}

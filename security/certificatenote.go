@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // guardAccountRevokedBy returns the account of which a command has revoked a credential that a guard could use, or "".

@@ -8,12 +8,12 @@ import (
 	"maps"
 	"strings"
 
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/internal/errcode"
-	"jeton/internal/resource"
+	"jeton/internal/codes"
 	"jeton/internal/text/spelling"
-	"jeton/security/account"
-	"jeton/security/internal/stored"
+	"jeton/model/account"
+	"jeton/model/resource"
 )
 
 // Put creates or replaces a record. Once it returns, no node decides by the previous one. IfMatch
@@ -221,7 +221,7 @@ func (c *change) checkForm(nameFaults ...string) error {
 	case nameFaults == nil:
 		return nil
 	case c.kind.Owned() && strings.EqualFold(c.name[0], account.ReservedNamespace):
-		return errcode.ReservedNamespace.Wrap(&ValidationError{nameFaults})
+		return codes.ReservedNamespace.Wrap(&ValidationError{nameFaults})
 	}
 	return &ValidationError{nameFaults}
 }

@@ -3,8 +3,8 @@ package security
 import (
 	"testing"
 
-	"jeton/internal/resource"
-	"jeton/security/service"
+	"jeton/model/resource"
+	"jeton/model/service"
 )
 
 func TestADelegationThatIsNewerThanTheRequestCoversNoFieldForAdministrators(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/resource"
-	"jeton/security/account"
+	"jeton/model/account"
+	"jeton/model/resource"
 )
 
 // overtake lets a change of somebody else reach the log just before the next one.

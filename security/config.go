@@ -7,8 +7,8 @@ import (
 	"iter"
 
 	"jeton/fsm"
-	"jeton/internal/resource"
-	"jeton/security/account"
+	"jeton/model/account"
+	"jeton/model/resource"
 )
 
 // Tagged is a record with the ETag for IfMatch.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"jeton/auth/budget"
 	"jeton/fsm"
-	"jeton/internal/budget"
-	"jeton/internal/resource"
-	"jeton/security/account"
+	"jeton/model/account"
+	"jeton/model/resource"
 )
 
 // An access token that is confined to a service passes only that service's rules, so the service cannot

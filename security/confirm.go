@@ -7,8 +7,8 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/resource"
-	"jeton/security/account"
+	"jeton/model/account"
+	"jeton/model/resource"
 )
 
 // maxConfirmed bounds the accounts and services that one request judges separately. More stand for anything.

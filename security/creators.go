@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // recipient returns the caller that has authenticated, and therefore sees the response.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // credential is a secret that a caller holds. Each kind has its own file, credential_*.go.

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"jeton/auth/replica"
 	"jeton/fsm"
-	"jeton/security/internal/replica"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // accessTokenCredential is an OAuth access token or a session of the console. It is valid only

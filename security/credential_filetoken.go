@@ -3,9 +3,9 @@ package security
 import (
 	"context"
 
+	"jeton/auth/replica"
 	"jeton/fsm"
-	"jeton/security/internal/replica"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // fileTokenCredential is a token in this node's file service_tokens. Only built-in accounts have

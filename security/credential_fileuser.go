@@ -3,9 +3,9 @@ package security
 import (
 	"context"
 
+	"jeton/auth/files"
 	"jeton/fsm"
-	"jeton/security/token"
-	"jeton/security/userfile"
+	"jeton/model/token"
 )
 
 // fileUserCredential is the password of a user in this node's file users.
@@ -28,7 +28,7 @@ func (c *fileUserCredential) identify(d *directory, state *fsm.State) (Identity,
 // byFileUser compares a password with the hash in the file. It needs no other node: without a
 // lease, the user lacks its replicated roles until Authorize looks them up. Errors: errInvalid,
 // ErrOverloaded.
-func (a *authenticator) byFileUser(ctx context.Context, u userfile.User, password token.Secret) (Identity, error) {
+func (a *authenticator) byFileUser(ctx context.Context, u files.User, password token.Secret) (Identity, error) {
 	if err := a.verify(ctx, userQueue(u.Name), u.Hash, password); err != nil {
 		return Identity{}, err
 	}

@@ -8,9 +8,9 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/security/keyfile"
-	"jeton/security/token"
-	"jeton/security/workload"
+	"jeton/model/keyfile"
+	"jeton/model/token"
+	"jeton/model/workload"
 )
 
 // importedKeyCredential is a key of another system. It does not name its token, so its hash finds it.

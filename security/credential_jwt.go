@@ -8,16 +8,15 @@ import (
 	"strings"
 	"time"
 
+	"jeton/auth/jwt"
 	"jeton/fsm"
-	"jeton/internal/reason"
-	"jeton/security/internal/jwtverify"
-	"jeton/security/internal/trustindex"
+	"jeton/internal/codes"
 )
 
 // jwtCredential is a platform's JWT whose signature has been verified. Whether the key, the audience
 // and the claims are trusted is decided from the state each time.
 type jwtCredential struct {
-	jwt *jwtverify.VerifiedJWT
+	jwt *jwt.VerifiedJWT
 	jwtUse
 }
 
@@ -67,7 +66,7 @@ func (c *jwtCredential) identify(d *directory, state *fsm.State) (Identity, erro
 	admission := trustCredential{trust.Account, trust.Name, trust.ID, issuer.ID, key.Thumbprint, key.Added, c.jwt.Subject, c.jwt.Digest}
 	who, err := admission.identify(d, state)
 	if err != nil {
-		disabled := cause{reason: reason.AccountDisabled, owner: trust.Account, tokenName: trust.Name, isAccount: true}
+		disabled := cause{reason: codes.ReasonAccountDisabled, owner: trust.Account, tokenName: trust.Name, isAccount: true}
 		return Identity{}, &jwtRefusal{reason: "the JWT's service account is disabled", cause: disabled}
 	}
 	who.Expires = c.jwt.Expires.UnixMilli()
@@ -78,12 +77,12 @@ func (c *jwtCredential) identify(d *directory, state *fsm.State) (Identity, erro
 }
 
 // byJWT returns the identity for a JWT.
-func (s *Core) byJWT(ctx context.Context, jwt string, use jwtUse) (Identity, error) {
+func (s *Core) byJWT(ctx context.Context, signed string, use jwtUse) (Identity, error) {
 	if err := s.CheckTLS(featureAuthentication); err != nil {
 		return Identity{}, &AuthenticationError{Kind: NotTried, Cause: err}
 	}
-	verified, err := s.jwts.Verify(ctx, jwt)
-	if refusal, ok := errors.AsType[*jwtverify.Refusal](err); ok {
+	verified, err := s.jwts.Verify(ctx, signed)
+	if refusal, ok := errors.AsType[*jwt.Refusal](err); ok {
 		err = &AuthenticationError{Kind: BadJWT, Reason: refusal.Reason, Temporary: refusal.Temporary}
 	}
 	if err != nil {
@@ -107,7 +106,7 @@ func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*f
 		if !issuer.HasKeyOf(c.jwt) {
 			continue
 		}
-		if err := jwtverify.CheckIssuer(state, issuer.Issuer, &c.jwt.Registered, now); err != nil {
+		if err := jwt.CheckIssuer(state, issuer.Issuer, &c.jwt.Registered, now); err != nil {
 			refusal = &jwtRefusal{reason: err.Error()}
 			continue
 		}
@@ -116,9 +115,9 @@ func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*f
 	if len(accepting) == 0 {
 		return nil, refusal
 	}
-	gateway := make([]trustindex.Condition, 0, 8) // on the stack
+	gateway := make([]jwt.Condition, 0, 8) // on the stack
 	for _, g := range c.gateway {
-		gateway = append(gateway, trustindex.Condition{Kind: string(g.Kind), Values: g.Values})
+		gateway = append(gateway, jwt.Condition{Kind: string(g.Kind), Values: g.Values})
 	}
 	matches := c.candidates(d, state, gateway, accepting, now)
 	if matches = slices.DeleteFunc(matches, func(t *fsm.Trust) bool { return c.account != "" && t.Account != c.account }); len(matches) == 0 {
@@ -129,7 +128,7 @@ func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*f
 	}
 	// A trust that the gateway would refuse does not count. Otherwise anybody who may create a trust
 	// could lock out the workloads of another account.
-	wanted := func(t *fsm.Trust) bool { return trustindex.MayMeet(state, t, gateway) }
+	wanted := func(t *fsm.Trust) bool { return jwt.MayMeet(state, t, gateway) }
 	if len(matches) > 1 && slices.ContainsFunc(matches, wanted) {
 		matches = slices.DeleteFunc(matches, func(t *fsm.Trust) bool { return !wanted(t) })
 	}
@@ -142,12 +141,12 @@ func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*f
 
 // candidates returns the issuers' trusts that the token matches. It may leave out those that cannot
 // win, because one that the caller asks for admits the token.
-func (c *jwtCredential) candidates(d *directory, state *fsm.State, asked []trustindex.Condition, issuers []string, now time.Time) []*fsm.Trust {
+func (c *jwtCredential) candidates(d *directory, state *fsm.State, asked []jwt.Condition, issuers []string, now time.Time) []*fsm.Trust {
 	if c.matches != nil {
 		return slices.DeleteFunc(slices.Clone(c.matches), func(t *fsm.Trust) bool { return !slices.Contains(issuers, t.Issuer) })
 	}
 	if c.account != "" {
-		asked = append(asked, trustindex.Condition{Kind: trustindex.KindAccount, Values: []string{c.account}})
+		asked = append(asked, jwt.Condition{Kind: jwt.KindAccount, Values: []string{c.account}})
 	}
 	return d.trusts.Matching(state, asked, issuers, c.jwt.Claims, now, func(t *fsm.Trust) bool {
 		return (c.account == "" || t.Account == c.account) && (c.exchange || !t.SingleUse)

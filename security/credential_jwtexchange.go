@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 
+	"jeton/auth/jwt"
 	"jeton/fsm"
-	"jeton/security/internal/jwtverify"
-	"jeton/security/token"
-	"jeton/security/trust"
-	"jeton/security/workload"
+	"jeton/model/token"
+	"jeton/model/trust"
+	"jeton/model/workload"
 )
 
 // Assertion is a JWT in a request to a standard OAuth 2.0 endpoint.
@@ -54,18 +54,18 @@ func (id Identity) Exchanged() (who Identity, once *fsm.UsedJWT, err error) {
 var errReplayed = errors.New("the JWT was already used, and its trust accepts each JWT only once: get a new one")
 
 // IssuersOf returns the issuers that a JWT names. It does not check the signature.
-func (d *directory) IssuersOf(state *fsm.State, signed *workload.Signed) []jwtverify.ParsedIssuer {
+func (d *directory) IssuersOf(state *fsm.State, signed *workload.Signed) []jwt.ParsedIssuer {
 	return d.issuers.WithURLs(state, signed.IssuerURLs())
 }
 
 // JudgeBearer says whether a state accepts a JWT as a bearer token. It does not count as a use.
-func (d *directory) JudgeBearer(state *fsm.State, verified *jwtverify.VerifiedJWT) trust.Verdict {
+func (d *directory) JudgeBearer(state *fsm.State, verified *jwt.VerifiedJWT) trust.Verdict {
 	return d.verdictOnJWT(state, &jwtCredential{verified, jwtUse{}})
 }
 
 // JudgeExchange is JudgeBearer for an exchange by an account; "" is any account. Unless matches is nil, it has the
 // account's trusts that the JWT matches, so that no search is needed.
-func (d *directory) JudgeExchange(state *fsm.State, verified *jwtverify.VerifiedJWT, principal string, matches []*fsm.Trust) trust.Verdict {
+func (d *directory) JudgeExchange(state *fsm.State, verified *jwt.VerifiedJWT, principal string, matches []*fsm.Trust) trust.Verdict {
 	return d.verdictOnJWT(state, &jwtCredential{verified, jwtUse{account: principal, exchange: true, matches: matches}})
 }
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"jeton/fsm"
-	"jeton/internal/person"
+	"jeton/model/person"
 )
 
 // realmPeople is the realm of everybody who signs in through the OpenID Connect provider.

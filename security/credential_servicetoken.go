@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/internal/lifetime"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/lifetime"
+	"jeton/model/token"
 )
 
 // serviceTokenCredential is an index-backed token of a service account.

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // userCredential is the password of a reserved or native user.

@@ -4,13 +4,12 @@ import (
 	"context"
 
 	"jeton/fsm"
-	"jeton/internal/person"
-	"jeton/internal/resource"
-	"jeton/internal/servicelint"
-	"jeton/security/account"
-	"jeton/security/internal/calls"
-	"jeton/security/internal/reduction"
-	"jeton/security/service"
+	"jeton/model/account"
+	"jeton/model/person"
+	"jeton/model/reduction"
+	"jeton/model/resource"
+	"jeton/model/service"
+	"jeton/protect/calls"
 )
 
 // cutOffs implements CutOffs.
@@ -61,7 +60,7 @@ func (r *cutOffs) impactOf(ctx context.Context, c Rehearsed) (calls.Impact, erro
 		impact := r.calls.ServiceChange(name, was, is, accounts)
 		impact.Warnings = append(headers, impact.Warnings...)
 		if was != nil && is != nil {
-			impact.Losses = append(impact.Losses, servicelint.UnverifiedHosts(was.Service, is.Service)...) // the verdict has them already
+			impact.Losses = append(impact.Losses, service.UnverifiedHosts(was.Service, is.Service)...) // the verdict has them already
 		}
 		return impact, nil
 	case resource.Accounts:

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"strings"
 
+	"jeton/auth/replica"
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/internal/replica"
+	"jeton/model/account"
 )
 
 // authorizeAccounts is AuthorizeChange for an action on these accounts, which a cluster privilege or

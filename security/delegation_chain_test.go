@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/clustersettings"
-	"jeton/security/trust"
+	"jeton/model/clustersettings"
+	"jeton/model/trust"
 )
 
 // shopWithIssuer is shop with the issuer ci. trustAs gives an account of shop a trust for that issuer.

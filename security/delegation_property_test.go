@@ -10,12 +10,12 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/clustersettings"
 	"jeton/internal/testing/testkit"
-	"jeton/security/internal/reduction"
-	"jeton/security/keyfile"
-	"jeton/security/token"
-	"jeton/security/trust"
+	"jeton/model/clustersettings"
+	"jeton/model/keyfile"
+	"jeton/model/reduction"
+	"jeton/model/token"
+	"jeton/model/trust"
 )
 
 // The team starts with a user who manages shop/* and may grant shop-*. It takes random steps with

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // These methods implement Services for the token service.

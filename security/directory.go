@@ -6,27 +6,23 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/auth/files"
+	"jeton/auth/jwt"
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/internal/filetokens"
-	"jeton/security/internal/jwtverify"
+	"jeton/model/account"
+	"jeton/model/token"
 	"jeton/security/internal/rolecache"
-	"jeton/security/internal/trustindex"
-	"jeton/security/rolefile"
-	"jeton/security/token"
-	"jeton/security/tokenfile"
-	"jeton/security/userfile"
 )
 
 // directory finds users, service accounts and roles: in this node's files, and in a state of
 // the cluster that the caller has chosen. It checks no credentials and asks no other node.
 type directory struct {
-	files     *tokenfile.Store
-	fileUsers *userfile.Store
-	fileRoles *rolefile.Store
+	files     *files.TokenStore
+	fileUsers *files.UserStore
+	fileRoles *files.RoleStore
 	roles     rolecache.Cache
-	issuers   jwtverify.IssuerIndex
-	trusts    *trustindex.Index
+	issuers   jwt.IssuerIndex
+	trusts    *jwt.TrustIndex
 	mappings  mappingCache
 
 	budgetCache atomic.Pointer[cachedBudgets]
@@ -35,7 +31,7 @@ type directory struct {
 }
 
 // fileUser finds a user in the node's own file, which has no reserved users.
-func (d *directory) fileUser(name string) (userfile.User, bool) {
+func (d *directory) fileUser(name string) (files.User, bool) {
 	return d.fileUsers.Current().Lookup(name)
 }
 
@@ -72,7 +68,7 @@ func (d *directory) userIdentity(state *fsm.State, u *fsm.User) Identity {
 }
 
 // fileIdentity returns the identity of a user in the users file.
-func (d *directory) fileIdentity(state *fsm.State, u userfile.User) Identity {
+func (d *directory) fileIdentity(state *fsm.State, u files.User) Identity {
 	return d.withRoles(state, Identity{Username: u.Name, Roles: u.Roles, Realm: realmFile, Type: TypeRealm})
 }
 
@@ -175,14 +171,14 @@ func realmType(name string) string {
 
 // FileTokens returns the names of an account's tokens in the node's own file.
 func (d *directory) FileTokens(ctx context.Context, principal string) []string {
-	return filetokens.Names(ctx, d.files, principal)
+	return files.TokenNames(ctx, d.files, principal)
 }
 
 // FileUsers returns the users in the node's own files.
-func (d *directory) FileUsers() *userfile.Users { return d.fileUsers.Current() }
+func (d *directory) FileUsers() *files.Users { return d.fileUsers.Current() }
 
 // FileRoles returns the roles in the node's own file.
-func (d *directory) FileRoles() *rolefile.Roles { return d.fileRoles.Current() }
+func (d *directory) FileRoles() *files.Roles { return d.fileRoles.Current() }
 
 // Descriptor returns a replicated role in its parsed form, or false if this release cannot read it.
 func (d *directory) Descriptor(state *fsm.State, r *fsm.Role) (*account.Descriptor, bool) {

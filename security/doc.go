@@ -5,7 +5,7 @@
 // [Service.Authenticate] turns the credentials of a request into an [Identity]. Each operation
 // of [Service] takes the Identity and authorizes it itself, so no route can forget the check.
 // To change something, it prepares a complete command (with names, hashes, times and ids),
-// proposes it to the [Log], and reads the outcome from this node's own state. Package admin
+// proposes it to the [Log], and reads the outcome from this node's own state. Package ops
 // does the same for operations on the cluster, with a [Permission].
 //
 // The package knows nothing of echo or Raft: the cluster is behind the interfaces Log and

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/internal/person"
-	"jeton/internal/rolemapping"
+	"jeton/model/person"
+	"jeton/model/rolemapping"
 )
 
 // doubt is a reason why mappings can neither admit nor exclude a person, and so give no role.

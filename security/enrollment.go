@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"time"
 
+	"jeton/auth/audit"
 	"jeton/fsm"
-	"jeton/internal/reason"
-	"jeton/security/audit"
-	"jeton/security/token"
+	"jeton/internal/codes"
+	"jeton/model/token"
 )
 
 // A token for an enrollment gets a secret that the node discards, and the person gets an enrollment string. With
@@ -110,7 +110,7 @@ func (s *tokensService) Enroll(ctx context.Context, text token.Secret, hash stri
 		}
 		t, issued := enrollmentOf(state, e)
 		if t == nil {
-			return RenewalStatus{}, s.refuseEnrollment(ctx, nil, reason.UnknownCredential,
+			return RenewalStatus{}, s.refuseEnrollment(ctx, nil, codes.ReasonUnknownCredential,
 				"the cluster does not know this enrollment string, because its token was revoked or rotated, the CA was replaced, or a backup was restored: "+
 					"get a new one with `jeton token rotate --enroll` or `jeton token create --enroll`")
 		}
@@ -143,20 +143,20 @@ func enrollingAs(t *fsm.ServiceToken) Identity {
 	return Identity{Username: t.Account, Realm: Realm{Name: realmEnrollment}, Type: TypeToken, Token: &TokenRef{t.Name, TokenTypeIndex}}
 }
 
-// whyNotEnroll returns a code of package reason and a message, or nothing if the string works.
+// whyNotEnroll returns a code of package codes and a message, or nothing if the string works.
 func (s *tokensService) whyNotEnroll(state *fsm.State, t *fsm.ServiceToken, issued *fsm.EnrollmentString) (why, advice string) {
 	again := "jeton token rotate " + t.Account + "/" + t.Name + " --enroll"
 	_, accountWorks := s.core.directory.Account(state, t.Account)
 	switch enrolled := t.Enrollment(); {
 	case !enrolled.Awaited:
-		return reason.Revoked, fmt.Sprintf("a machine at %s has already enrolled with this string, at %s: give each machine its own token; "+
+		return codes.ReasonRevoked, fmt.Sprintf("a machine at %s has already enrolled with this string, at %s: give each machine its own token; "+
 			"if that machine is not yours, lock it out with `%s --grace 0`", enrolled.Address, utcTime(enrolled.At), again)
 	case issued.Expires <= s.core.Now().UnixMilli():
-		return reason.Expired, "the enrollment string has expired: get a new one with `" + again + "`"
+		return codes.ReasonExpired, "the enrollment string has expired: get a new one with `" + again + "`"
 	case !accountWorks:
-		return reason.AccountDisabled, "the account " + t.Account + " is disabled or no longer exists: try again once it is enabled"
+		return codes.ReasonAccountDisabled, "the account " + t.Account + " is disabled or no longer exists: try again once it is enabled"
 	case !s.core.directory.creatorMayEnroll(state, issued):
-		return reason.Revoked, "the user who created the enrollment string has been disabled, or has lost the right to create it: get a new one with `" + again + "`"
+		return codes.ReasonRevoked, "the user who created the enrollment string has been disabled, or has lost the right to create it: get a new one with `" + again + "`"
 	}
 	return "", ""
 }

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"strings"
 
+	"jeton/auth/slowhash"
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/security/internal/slowhash"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // Errors of the log. Clients can always distinguish "refused" (nothing happened) from
@@ -121,7 +121,7 @@ type PermissionError struct {
 	// Outside says why the caller's delegation does not cover the request; "" for any other refusal.
 	Outside string
 
-	// Code is the reason for the audit log, from package reason; "" is reason.NoPrivilege.
+	// Code is the reason for the audit log, from package codes; "" is codes.ReasonNoPrivilege.
 	Code string
 }
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/remedy"
+	"jeton/model/lifetime"
+	"jeton/model/remedy"
 	"jeton/security/internal/lastuse"
-	"jeton/security/internal/lifetime"
 )
 
 // stillSent returns a test for the tokens that have expired in use, or that callers send to any node that answers.

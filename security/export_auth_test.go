@@ -4,14 +4,13 @@ import (
 	"context"
 	"time"
 
+	"jeton/auth/budget"
+	"jeton/auth/jwt"
+	"jeton/auth/replica"
 	"jeton/fsm"
-	"jeton/internal/budget"
-	"jeton/security/account"
-	"jeton/security/internal/jwtverify"
+	"jeton/model/account"
+	"jeton/model/token"
 	"jeton/security/internal/lastuse"
-	"jeton/security/internal/replica"
-	"jeton/security/internal/trustindex"
-	"jeton/security/token"
 )
 
 // These methods open the core's private parts to the tests of this package.
@@ -54,7 +53,7 @@ func (s *Core) ResetJWTs(unknownKey func(issuer string) bool) {
 	if unknownKey == nil {
 		unknownKey = s.keys.UnknownKey
 	}
-	s.jwts = jwtverify.New(s.replica, &s.directory.issuers, s.verifier, unknownKey, s.now)
+	s.jwts = jwt.NewVerifier(s.replica, &s.directory.issuers, s.verifier, unknownKey, s.now)
 }
 
 // ResetReplica forgets when the node last had a read-index round.
@@ -68,7 +67,7 @@ func (s *Core) CheckWhileOverdue(c fsm.Command, change budget.Change, size int) 
 }
 
 // TrustIndex returns the place of the index of trusts.
-func (d *directory) TrustIndex() **trustindex.Index { return &d.trusts }
+func (d *directory) TrustIndex() **jwt.TrustIndex { return &d.trusts }
 
 // UserNamed returns a user without a credential.
 func (d *directory) UserNamed(state *fsm.State, name string) (Identity, bool) {

@@ -1,6 +1,6 @@
 package security
 
-import "jeton/internal/person"
+import "jeton/model/person"
 
 // Reason returns the code of the refusal.
 func (e *SignInError) Reason() string { return e.reason }

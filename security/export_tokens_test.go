@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"jeton/fsm"
-	"jeton/security/keyfile"
+	"jeton/model/keyfile"
 )
 
 // PlanImport returns the command that an import would propose in the present state.

@@ -8,40 +8,40 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/fanout"
-	"jeton/internal/filecompare"
-	"jeton/security/account"
-	"jeton/security/token"
+	"jeton/auth/files"
+	"jeton/cluster/peer"
+	"jeton/model/account"
+	"jeton/model/token"
 )
 
 // CompareFiles says where the nodes' own files differ, by a comparison that is at most maxAge old.
 // Unless principal is empty, it reports only that account's tokens. Entries are named only to a
 // caller who may list their kind. It needs no leader.
-func (s *authService) CompareFiles(ctx context.Context, who Identity, principal string, maxAge time.Duration) (filecompare.FileComparison, error) {
+func (s *authService) CompareFiles(ctx context.Context, who Identity, principal string, maxAge time.Duration) (files.FileComparison, error) {
 	if err := s.core.Authorize(ctx, who, account.ActionNodesInfo); err != nil {
-		return filecompare.FileComparison{}, err
+		return files.FileComparison{}, err
 	}
-	result := s.core.fileComparer.Compare(ctx, maxAge, func(ctx context.Context, key []byte) fanout.Responses[filecompare.Digests] {
-		return ask[filecompare.Digests](ctx, s.core.peers, filecompare.Topic, key)
+	result := s.core.fileComparer.Compare(ctx, maxAge, func(ctx context.Context, key []byte) peer.Responses[files.Digests] {
+		return ask[files.Digests](ctx, s.core.peers, files.CompareTopic, key)
 	})
 	maySee := map[string]bool{
-		filecompare.Tokens:    who.May(account.ActionGetServiceCredentials) && !s.core.requireTLS,
-		filecompare.Users:     who.May(account.ActionGetUser),
-		filecompare.UserRoles: who.May(account.ActionGetUser),
-		filecompare.Roles:     who.May(account.ActionGetRole),
+		files.ComparedTokens:    who.May(account.ActionGetServiceCredentials) && !s.core.requireTLS,
+		files.ComparedUsers:     who.May(account.ActionGetUser),
+		files.ComparedUserRoles: who.May(account.ActionGetUser),
+		files.ComparedRoles:     who.May(account.ActionGetRole),
 	}
-	if principal != "" && !maySee[filecompare.Tokens] { // the counts would describe that account
+	if principal != "" && !maySee[files.ComparedTokens] { // the counts would describe that account
 		err := s.core.Authorize(ctx, who, account.ActionGetServiceCredentials)
 		if err == nil {
 			err = s.core.CheckTLS(featureCredentials)
 		}
 		if err != nil {
-			return filecompare.FileComparison{}, err
+			return files.FileComparison{}, err
 		}
-		maySee[filecompare.Tokens] = true
+		maySee[files.ComparedTokens] = true
 	}
 	report := result.Report(principal, func(file string) bool { return maySee[file] })
-	if maySee[filecompare.Tokens] {
+	if maySee[files.ComparedTokens] {
 		state := s.core.state.Current() // a fresh state would need a leader
 		for _, e := range result.Tokens() {
 			if _, replicated := state.ServiceToken(path.Dir(e.Name), path.Base(e.Name)); replicated {
@@ -52,31 +52,31 @@ func (s *authService) CompareFiles(ctx context.Context, who Identity, principal 
 	return report, nil
 }
 
-// fileDigests answers filecompare.Topic. It digests the parsed entries, so comments and the order of
+// fileDigests answers files.CompareTopic. It digests the parsed entries, so comments and the order of
 // lines do not count.
 func (d *directory) fileDigests(_ context.Context, key []byte) ([]byte, error) {
-	digests := filecompare.Digests{Unreadable: d.fileUsers.Unreadable()}
+	digests := files.Digests{Unreadable: d.fileUsers.Unreadable()}
 	if d.files.Unreadable() {
-		digests.Unreadable = append(digests.Unreadable, filecompare.Tokens)
+		digests.Unreadable = append(digests.Unreadable, files.ComparedTokens)
 	}
 	if d.fileRoles.Unreadable() {
-		digests.Unreadable = append(digests.Unreadable, filecompare.Roles)
+		digests.Unreadable = append(digests.Unreadable, files.ComparedRoles)
 	}
 	digests.Invalid = map[string]string{
-		filecompare.Tokens:    d.files.Invalid().Describe(filecompare.Tokens),
-		filecompare.Users:     d.fileUsers.Invalid(filecompare.Users).Describe(filecompare.Users),
-		filecompare.UserRoles: d.fileUsers.Invalid(filecompare.UserRoles).Describe(filecompare.UserRoles),
-		filecompare.Roles:     d.fileRoles.Invalid().Describe(filecompare.Roles),
+		files.ComparedTokens:    d.files.Invalid().Describe(files.ComparedTokens),
+		files.ComparedUsers:     d.fileUsers.Invalid(files.ComparedUsers).Describe(files.ComparedUsers),
+		files.ComparedUserRoles: d.fileUsers.Invalid(files.ComparedUserRoles).Describe(files.ComparedUserRoles),
+		files.ComparedRoles:     d.fileRoles.Invalid().Describe(files.ComparedRoles),
 	}
 	tokens, users, roles := d.files.Current(), d.fileUsers.Current(), d.fileRoles.Current()
 	for _, name := range tokens.All() {
 		hash, _ := tokens.Lookup(path.Dir(name), path.Base(name))
-		digests.Add(key, filecompare.Tokens, name, hash.Text())
+		digests.Add(key, files.ComparedTokens, name, hash.Text())
 	}
 	for _, name := range users.Names() {
 		u, _ := users.Lookup(name)
-		digests.Add(key, filecompare.Users, name, u.Hash.Text())
-		digests.Add(key, filecompare.UserRoles, name, strings.Join(u.Roles, "\n"))
+		digests.Add(key, files.ComparedUsers, name, u.Hash.Text())
+		digests.Add(key, files.ComparedUserRoles, name, strings.Join(u.Roles, "\n"))
 	}
 	for _, name := range roles.Names() {
 		role, _ := roles.Lookup(name)
@@ -84,7 +84,7 @@ func (d *directory) fileDigests(_ context.Context, key []byte) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		digests.Add(key, filecompare.Roles, name, string(content))
+		digests.Add(key, files.ComparedRoles, name, string(content))
 	}
 	return json.Marshal(digests)
 }

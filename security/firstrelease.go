@@ -6,10 +6,10 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"jeton/auth/budget"
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/budget"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // This file keeps working what the first release stored and later ones would not create:

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // unboundToken stores an access token with the owner's details as the first release wrote them,

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	jetonfleet "jeton/internal/fleet"
-	"jeton/internal/outage"
-	"jeton/internal/resource"
-	"jeton/security/account"
+	"jeton/model/account"
+	"jeton/model/resource"
+	jetonfleet "jeton/protect/fleet"
+	"jeton/protect/outage"
 )
 
 const topicFleet = "fleet"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // The operation authorizes twice: for any service, and then for the service of the instance.

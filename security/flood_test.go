@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // flood refuses credentials until the node notices a flood.

@@ -5,14 +5,14 @@ import (
 	"errors"
 	"time"
 
+	"jeton/auth/replica"
+	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/freshness"
-	"jeton/security/internal/replica"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // errMiss: look returned no for an up-to-date state.
-var errMiss = freshness.ErrMiss
+var errMiss = peer.ErrMiss
 
 // Fresh returns an up-to-date state of this node: after a round with the leader it has
 // every change that any node had acknowledged before the call.
@@ -76,7 +76,7 @@ func (s *Core) unknownToken(authorization string) bool {
 	return errors.Is(err, errInvalid)
 }
 
-func reportRead(ctx context.Context, read freshness.Read) { reportOf(ctx).readBy(string(read)) }
+func reportRead(ctx context.Context, read peer.ReadBasis) { reportOf(ctx).readBy(string(read)) }
 
 // minUnused is the shortest time that can be asked for: uses are recorded by the hour,
 // and this node may not know the latest ones of other nodes yet.

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/internal/reason"
+	"jeton/internal/codes"
 	"jeton/internal/text/wildcard"
-	"jeton/security/account"
-	"jeton/security/internal/stored"
+	"jeton/model/account"
 )
 
 // actionGateway is the audit log's name for passing a gateway. No privilege grants it: the
@@ -94,13 +94,13 @@ func refusesKind(r GatewayRequirement, who Identity) string {
 func reasonFor(r GatewayRequirement, who Identity, unmet string) string {
 	switch {
 	case len(r.Conditions) == 0:
-		return reason.Misconfigured
+		return codes.ReasonMisconfigured
 	case unmet != refusesKind(r, who):
-		return reason.UnmetRequirement
+		return codes.ReasonUnmetRequirement
 	case who.ServiceAccount || who.Service != "" || !who.validFor(r.Audience):
-		return reason.WrongAudience
+		return codes.ReasonWrongAudience
 	}
-	return reason.NotAnAccount
+	return codes.ReasonNotAnAccount
 }
 
 // unmetBy returns the first condition that does not hold, or "".

@@ -4,18 +4,18 @@ import (
 	"reflect"
 	"slices"
 
+	"jeton/auth/budget"
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/internal/budget"
-	"jeton/internal/memory"
-	"jeton/internal/resource"
-	"jeton/security/account"
-	"jeton/security/internal/reduction"
-	"jeton/security/internal/stored"
+	"jeton/internal/capacity"
+	"jeton/model/account"
+	"jeton/model/reduction"
+	"jeton/model/resource"
 )
 
-// checkGrowth returns a *memory.Error if the state is too large for this node or a voter, and the command would enlarge it
+// checkGrowth returns a *capacity.MemoryError if the state is too large for this node or a voter, and the command would enlarge it
 // without taking access away. Like logSpace, it lists what it refuses, so that no new kind of login or revocation is refused by mistake.
-func checkGrowth(watch *memory.Watch, before *fsm.State, c fsm.Command, change budget.Change) error {
+func checkGrowth(watch *capacity.MemoryWatch, before *fsm.State, c fsm.Command, change budget.Change) error {
 	if !canWait(before, c) {
 		return nil
 	}

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"jeton/auth/audit"
 	"jeton/fsm"
-	"jeton/internal/lending"
-	"jeton/internal/outage"
-	"jeton/security/audit"
+	"jeton/protect/lending"
+	"jeton/protect/outage"
 	"jeton/security/internal/guarduses"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/lending"
-	"jeton/security/service"
+	"jeton/model/service"
+	"jeton/protect/lending"
 )
 
 // openStreams has the streams of apps/worker, which logs in for each of them.

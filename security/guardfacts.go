@@ -12,14 +12,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/auth/audit"
+	"jeton/auth/files"
 	"jeton/fsm"
-	"jeton/internal/clustersettings"
-	"jeton/internal/lending"
-	"jeton/internal/resource"
-	"jeton/security/audit"
+	"jeton/model/clustersettings"
+	"jeton/model/resource"
+	"jeton/model/service"
+	"jeton/protect/lending"
 	"jeton/security/internal/guarduses"
-	"jeton/security/rolefile"
-	"jeton/security/service"
 )
 
 const (
@@ -38,7 +38,7 @@ const (
 // guardState is everything on which a yes that a guard may cache depends. File tokens and people are not lent.
 type guardState struct {
 	State *fsm.State // not embedded, or every importer would compile the promoted methods again
-	roles *rolefile.Roles
+	roles *files.Roles
 }
 
 // Index implements lending.State.

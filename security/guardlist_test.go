@@ -5,8 +5,8 @@ import (
 	"context"
 	"testing"
 
-	"jeton/internal/resource"
-	"jeton/security/service"
+	"jeton/model/resource"
+	"jeton/model/service"
 )
 
 func TestNodesListOnlyTheGuardsOfTheTeamThatAsks(t *testing.T) {

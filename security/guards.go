@@ -10,14 +10,14 @@ import (
 	"sync"
 	"time"
 
+	"jeton/auth/replica"
 	"jeton/fsm"
-	jetonfleet "jeton/internal/fleet"
-	"jeton/internal/lending"
-	"jeton/internal/outage"
-	"jeton/internal/resource"
-	"jeton/security/internal/replica"
-	"jeton/security/service"
-	"jeton/security/token"
+	"jeton/model/resource"
+	"jeton/model/service"
+	"jeton/model/token"
+	jetonfleet "jeton/protect/fleet"
+	"jeton/protect/lending"
+	"jeton/protect/outage"
 )
 
 // actionGuard is the audit log's name for guarding a service. No privilege grants it: only the account

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/lending"
-	"jeton/security/service"
+	"jeton/model/service"
+	"jeton/protect/lending"
 )
 
 // ordersGuard speaks the protocol of a guard of shop/orders.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/lending"
+	"jeton/protect/lending"
 )
 
 // A guard's access log needs the cause of each refusal, which callers must not learn. But a guard's checks

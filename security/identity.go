@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // Realm is the realm that authenticated an identity.

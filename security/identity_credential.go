@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/internal/resource"
-	"jeton/security/account"
-	"jeton/security/service"
+	"jeton/model/account"
+	"jeton/model/resource"
+	"jeton/model/service"
 )
 
 // These methods show features what they may know about a caller. The fields stay private, so that only this package

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/security/keyfile"
-	"jeton/security/token"
+	"jeton/model/keyfile"
+	"jeton/model/token"
 )
 
 func TestAnImportedKeyIsNarrowedToItsRoles(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/keyfile"
+	"jeton/model/keyfile"
 )
 
 // expectRevival compares the result of an import with --revive like expectImport.

@@ -9,8 +9,8 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/testing/testissuer"
-	"jeton/security/keyfile"
-	"jeton/security/token"
+	"jeton/model/keyfile"
+	"jeton/model/token"
 )
 
 const oldKey = "sk_old_4f9a1c0b7d2e83a65b10"

@@ -4,17 +4,17 @@ import (
 	"context"
 	"time"
 
-	"jeton/internal/fanout"
-	"jeton/security/internal/issuerkeys"
+	"jeton/auth/jwt"
+	"jeton/cluster/peer"
 )
 
 // KeepKeys keeps the keys of issuers up to date until ctx ends. Every node runs it.
-func (s *Core) KeepKeys(ctx context.Context, source issuerkeys.KeySource) {
+func (s *Core) KeepKeys(ctx context.Context, source jwt.KeySource) {
 	s.keys.KeepKeys(ctx, source)
 }
 
 func (s *Core) askForKeys(ctx context.Context, body []byte) {
-	ask[fanout.Raw](ctx, s.peers, topicFetchKeys, body)
+	ask[peer.RawResponse](ctx, s.peers, topicFetchKeys, body)
 }
 
 // KeyMetrics describes the keys of an issuer that are fetched.
@@ -32,7 +32,7 @@ func (s *Core) FetchedKeys() (list []KeyMetrics) {
 			continue
 		}
 		m := KeyMetrics{i.Name, len(i.Keys), time.UnixMilli(i.Confirmed), i.FetchError != ""}
-		if issuerkeys.KeysAreStale(i, s.now()) {
+		if jwt.KeysAreStale(i, s.now()) {
 			m.Usable = 0
 		}
 		list = append(list, m)

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/jwt"
 	"jeton/internal/testing/testissuer"
-	"jeton/security/internal/issuerkeys"
-	"jeton/security/trust"
+	"jeton/model/trust"
 )
 
 func TestAnIssuerThatHangsStopsNothingElse(t *testing.T) {
@@ -21,7 +21,7 @@ func TestAnIssuerThatHangsStopsNothingElse(t *testing.T) {
 	hanging := make(chan struct{})
 	var keeper sync.WaitGroup
 	keeper.Go(func() {
-		n.KeepKeys(ctx, issuerkeys.KeySource{Leads: func() bool { return true }, Log: n.Logger, Fetch: func(ctx context.Context, i trust.Issuer) ([]byte, error) {
+		n.KeepKeys(ctx, jwt.KeySource{Leads: func() bool { return true }, Log: n.Logger, Fetch: func(ctx context.Context, i trust.Issuer) ([]byte, error) {
 			if i.URL == "https://hangs.example" {
 				close(hanging)
 				<-ctx.Done()
@@ -91,7 +91,7 @@ func (n *node) keepKeys(serve func() ([]byte, error)) (stop func()) {
 	fetch := func(context.Context, trust.Issuer) ([]byte, error) { return serve() }
 	var keeper sync.WaitGroup
 	keeper.Go(func() {
-		n.KeepKeys(ctx, issuerkeys.KeySource{Leads: func() bool { return true }, Log: n.Logger, Fetch: fetch})
+		n.KeepKeys(ctx, jwt.KeySource{Leads: func() bool { return true }, Log: n.Logger, Fetch: fetch})
 	})
 	return func() { cancel(); keeper.Wait() }
 }

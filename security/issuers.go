@@ -5,9 +5,9 @@ import (
 	"context"
 	"time"
 
-	"jeton/security/account"
-	"jeton/security/internal/listing"
-	"jeton/security/trust"
+	"jeton/model/account"
+	"jeton/model/trust"
+	"jeton/store/query"
 )
 
 // RefreshIssuer has the leader fetch an issuer's keys now. Like any revocation, it returns once no node accepts
@@ -55,5 +55,5 @@ func (s *trustsService) Issuers(ctx context.Context, who Identity, f IssuerFilte
 	if err != nil {
 		return nil, err
 	}
-	return listing.Issuers(state, f.Name, visible.has, unused, s.clusterName(state), s.core.Now()), nil
+	return query.Issuers(state, f.Name, visible.has, unused, s.clusterName(state), s.core.Now()), nil
 }

@@ -10,7 +10,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/testing/testissuer"
-	"jeton/security/trust"
+	"jeton/model/trust"
 )
 
 func TestAnIssuerIsFoundByAnyFormOfIss(t *testing.T) {

@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/audit"
 	"jeton/fsm"
 	"jeton/internal/testing/testissuer"
-	"jeton/security/audit"
-	"jeton/security/token"
-	"jeton/security/workload"
+	"jeton/model/token"
+	"jeton/model/workload"
 )
 
 const clusterURL = "https://jeton.example"

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/reason"
-	"jeton/security/account"
+	"jeton/internal/codes"
+	"jeton/model/account"
 )
 
 // ExchangeJWT creates an access token for a JWT. The access token outlives the JWT, and becomes
@@ -35,7 +35,7 @@ func (o *oauthServer) ExchangeJWT(ctx context.Context, a Assertion, r AccessRequ
 	t, err := o.createForWorkload(ctx, perm, r, once, time.UnixMilli(holder.Expires))
 	if errors.Is(err, errReplayed) {
 		refused := &AuthenticationError{Kind: BadJWT, Reason: err.Error(), Principal: who.Username, TokenName: w.Trust, Subject: w.Subject}
-		err = o.core.audit.refusedFor(ctx, account.ActionCreateToken, refused.Because(causeFor(reason.UntrustedJWT, who)))
+		err = o.core.audit.refusedFor(ctx, account.ActionCreateToken, refused.Because(causeFor(codes.ReasonUntrustedJWT, who)))
 	}
 	return t, err
 }

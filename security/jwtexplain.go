@@ -4,12 +4,11 @@ import (
 	"context"
 	"slices"
 
+	"jeton/auth/jwt"
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/internal/jwtverify"
-	"jeton/security/internal/trustindex"
-	"jeton/security/trust"
-	"jeton/security/workload"
+	"jeton/model/account"
+	"jeton/model/trust"
+	"jeton/model/workload"
 )
 
 // ExplainJWT compares a JWT with the trusts that the caller may see, or with those of a.Account. It
@@ -40,10 +39,10 @@ func (s *trustsService) ExplainJWT(ctx context.Context, who Identity, a Assertio
 	for _, c := range claims {
 		e.Claims[c.Pointer] = append(e.Claims[c.Pointer], c.Value)
 	}
-	var verified *jwtverify.VerifiedJWT
-	e.Issuers, verified = jwtverify.Explain(state, signed, issuers, s.core.Now())
+	var verified *jwt.VerifiedJWT
+	e.Issuers, verified = jwt.Explain(state, signed, issuers, s.core.Now())
 	if verified == nil {
-		e.Bearer.Reason = jwtverify.WhyUnverified(signed, issuers)
+		e.Bearer.Reason = jwt.WhyUnverified(signed, issuers)
 		e.Exchange = e.Bearer
 	} else {
 		e.Bearer = s.core.directory.JudgeBearer(state, verified)
@@ -52,8 +51,8 @@ func (s *trustsService) ExplainJWT(ctx context.Context, who Identity, a Assertio
 	if !s.core.tokenService.Enabled {
 		e.Exchange = trust.Verdict{Reason: "this node creates no access tokens: set xpack.security.authc.token.enabled: true on every node"}
 	}
-	e.Trusts, e.Count = trustindex.ClosestTrusts(state.TrustList(a.Account), claims, func(t *fsm.Trust) bool {
-		return visible.has(t.Account) && slices.ContainsFunc(issuers, func(i jwtverify.ParsedIssuer) bool { return i.Name == t.Issuer })
+	e.Trusts, e.Count = jwt.ClosestTrusts(state.TrustList(a.Account), claims, func(t *fsm.Trust) bool {
+		return visible.has(t.Account) && slices.ContainsFunc(issuers, func(i jwt.ParsedIssuer) bool { return i.Name == t.Issuer })
 	})
 	return e, nil
 }

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth/jwt"
 	"jeton/fsm"
 	"jeton/internal/testing/testkit"
-	"jeton/security/internal/trustindex"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // crowds are the trusts with which the team ads can make the JWTs of other teams expensive.
@@ -73,7 +73,7 @@ func TestViewsChangeNoResultWhileTrustsAndRolesChange(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		p, random := crowded(t, "near-misses", 200), rand.New(rand.NewPCG(1, 2))
-		jwt, withViews := p.Sign(p.job()), *p.n.directory.TrustIndex()
+		signed, withViews := p.Sign(p.job()), *p.n.directory.TrustIndex()
 		for range 300 {
 			account, name := []string{"apps/deploy", "apps/other"}[random.IntN(2)], []string{"main", "second"}[random.IntN(2)]
 			roles := [][]string{nil, {"read"}, {"write"}, {"read", "write"}}[random.IntN(4)]
@@ -84,9 +84,9 @@ func TestViewsChangeNoResultWhileTrustsAndRolesChange(t *testing.T) {
 			}
 			for name, gateway := range gatewaysOfDeploy {
 				*p.n.directory.TrustIndex() = withViews
-				got := p.atGateway(jwt, gateway)
-				*p.n.directory.TrustIndex() = new(trustindex.Index) // its first search uses no view
-				if want := p.atGateway(jwt, gateway); got != want {
+				got := p.atGateway(signed, gateway)
+				*p.n.directory.TrustIndex() = new(jwt.TrustIndex) // its first search uses no view
+				if want := p.atGateway(signed, gateway); got != want {
 					t.Fatalf("%s: %q with views, and %q without", name, got, want)
 				}
 			}

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"jeton/fsm"
-	"jeton/security/token"
-	"jeton/security/workload"
+	"jeton/model/token"
+	"jeton/model/workload"
 )
 
 // kind is a row of the table that recognizes a value.

@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"iter"
 
-	"jeton/internal/resource"
-	"jeton/security/internal/calls"
-	"jeton/security/service"
+	"jeton/model/resource"
+	"jeton/model/service"
+	"jeton/protect/calls"
 )
 
 const topicLastHour = "last_hour"

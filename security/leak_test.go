@@ -9,7 +9,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 func (n *node) revokeValue(who Identity, pasted string) token.Finding {

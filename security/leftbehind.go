@@ -9,14 +9,14 @@ import (
 	"strings"
 	"time"
 
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/internal/person"
-	"jeton/internal/remedy"
-	"jeton/internal/resource"
-	"jeton/internal/rolemapping"
 	"jeton/internal/text/shell"
-	"jeton/security/account"
-	"jeton/security/internal/stored"
+	"jeton/model/account"
+	"jeton/model/person"
+	"jeton/model/remedy"
+	"jeton/model/resource"
+	"jeton/model/rolemapping"
 )
 
 // maxLeftTokens bounds somebody's own tokens in a LeftBehind, and separately those that were reached

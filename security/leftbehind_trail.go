@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"jeton/fsm"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // trail has the users and accounts that somebody could act as, directly or by way of each other.

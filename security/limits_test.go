@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/resource"
 	"jeton/internal/testing/testissuer"
-	"jeton/security/trust"
+	"jeton/model/resource"
+	"jeton/model/trust"
 )
 
 // racing calls do, and calls it once more between its checks and its commit.

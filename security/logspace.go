@@ -9,10 +9,10 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"jeton/auth/budget"
 	"jeton/fsm"
-	"jeton/internal/budget"
-	"jeton/internal/diskspace"
-	"jeton/internal/resource"
+	"jeton/internal/capacity"
+	"jeton/model/resource"
 )
 
 const (
@@ -33,7 +33,7 @@ const (
 // logSpace refuses the changes that can wait, so that the log has room for the others. It lists what it refuses:
 // refusing a new kind of login or revocation by mistake would do more harm than admitting a new kind of record.
 type logSpace struct {
-	disk    *diskspace.Reserve
+	disk    *capacity.DiskReserve
 	overdue func() bool // see Config.SnapshotOverdue
 	state   *fsm.Machine
 	peers   Peers
@@ -93,7 +93,7 @@ func acquire(ctx context.Context, limit *semaphore.Weighted, bytes int) (release
 	return func() { limit.Release(int64(bytes)) }, nil
 }
 
-// check returns a *diskspace.Error if this node must not propose the command now. large is the result of isLarge.
+// check returns a *capacity.DiskError if this node must not propose the command now. large is the result of isLarge.
 func (l *logSpace) check(c fsm.Command, change budget.Change, large bool) error {
 	if large {
 		return l.checkBulk()
@@ -102,7 +102,7 @@ func (l *logSpace) check(c fsm.Command, change budget.Change, large bool) error 
 	case *fsm.RecordCalls:
 		return l.checkBulk()
 	case *fsm.StageRestore, *fsm.ImportServiceTokens:
-		return l.disk.Check(diskspace.Changes)
+		return l.disk.Check(capacity.ForChanges)
 	}
 	if storedByTeam(c, change) {
 		return cmp.Or(l.checkCreation(c), l.checkEdit(c, change))
@@ -136,7 +136,7 @@ func keepsAccess(state *fsm.State, c fsm.Command) bool {
 
 // checkCreation refuses a command that adds a record to a nearly full disk.
 func (l *logSpace) checkCreation(c fsm.Command) error {
-	if err := l.disk.Check(diskspace.Changes); err != nil {
+	if err := l.disk.Check(capacity.ForChanges); err != nil {
 		if _, code := l.state.Current().Try(c); code == fsm.OK { // an edit has the code Replaced
 			return err
 		}
@@ -146,10 +146,10 @@ func (l *logSpace) checkCreation(c fsm.Command) error {
 
 // checkBulk refuses an entry of a kind that could fill the log faster than snapshots empty it.
 func (l *logSpace) checkBulk() error {
-	if err := l.disk.Check(diskspace.Changes); err != nil || l.overdue == nil || !l.overdue() {
+	if err := l.disk.Check(capacity.ForChanges); err != nil || l.overdue == nil || !l.overdue() {
 		return err
 	}
-	return &diskspace.Error{
+	return &capacity.DiskError{
 		Cause:  "the disk of path.data at " + l.peers.Self().Name + " holds too many changes that await a snapshot",
 		Remedy: "retry in a moment, and if this persists, look for failed snapshots in that node's log",
 	}

@@ -8,10 +8,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"jeton/auth/budget"
 	"jeton/fsm"
-	"jeton/internal/budget"
-	"jeton/internal/diskspace"
-	"jeton/security/service"
+	"jeton/internal/capacity"
+	"jeton/model/service"
 )
 
 func TestAnOverdueSnapshotRefusesOnlyStatisticsAndLargeEntries(t *testing.T) {
@@ -31,7 +31,7 @@ func TestAnOverdueSnapshotRefusesOnlyStatisticsAndLargeEntries(t *testing.T) {
 		{new(fsm.PurgeExpired), budget.Change{}, fsm.MaxEntry, false},
 	} {
 		err := n.CheckWhileOverdue(c.command, c.change, c.size)
-		if _, refused := errors.AsType[*diskspace.Error](err); refused != c.refused {
+		if _, refused := errors.AsType[*capacity.DiskError](err); refused != c.refused {
 			t.Errorf("%s of %d bytes for %v: %v", fsm.NameOf(c.command), c.size, c.change.Owners, err)
 		}
 	}

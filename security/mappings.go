@@ -5,11 +5,11 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/internal/person"
-	"jeton/internal/resource"
-	"jeton/internal/rolemapping"
-	"jeton/security/internal/stored"
+	"jeton/model/person"
+	"jeton/model/resource"
+	"jeton/model/rolemapping"
 )
 
 // parsedMapping is a role mapping's record in the form that decides about people.

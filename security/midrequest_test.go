@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/token"
 )
 
 // These operations authorize their caller twice. Each test withdraws one of the two privileges after both

@@ -4,10 +4,10 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/internal/resource"
 	"jeton/internal/testing/testkit"
-	"jeton/security/internal/stored"
+	"jeton/model/resource"
 )
 
 func TestAStoredCapitalMMeansMinutesAndBlocksNoChange(t *testing.T) {

@@ -3,7 +3,7 @@ package security
 import (
 	"slices"
 
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // refuseNewMistakes returns a *ValidationError if the change introduces a mistake. The previous settings may have

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/auth/files"
+	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/fanout"
-	"jeton/internal/filecompare"
 	"jeton/internal/text/shell"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // A node's files can have the name of a replicated token, user or role, because the offline tools cannot see the
@@ -29,7 +29,7 @@ func (s *usersService) checkNewUser(ctx context.Context, name string) error {
 	if _, exists := state.User(name); exists {
 		return nil
 	}
-	return &NameInFileError{name, filecompare.Users, s.core.peers.Self().Name, removal(filecompare.Users, name)}
+	return &NameInFileError{name, files.ComparedUsers, s.core.peers.Self().Name, removal(files.ComparedUsers, name)}
 }
 
 // checkNewRole is checkNewUser for a role. fresh returns the state in which it may exist.
@@ -44,12 +44,12 @@ func checkNewRole(ctx context.Context, core *Core, name string, fresh func(conte
 	if _, exists := state.Role(name); exists {
 		return nil
 	}
-	return &NameInFileError{name, filecompare.Roles, core.peers.Self().Name, removal(filecompare.Roles, name)}
+	return &NameInFileError{name, files.ComparedRoles, core.peers.Self().Name, removal(files.ComparedRoles, name)}
 }
 
 // removal says how to take a user or a role out of its file.
 func removal(file, name string) string {
-	if file == filecompare.Users {
+	if file == files.ComparedUsers {
 		return "run `" + shell.CommandWithFlags("jeton users userdel", "", name) + "`"
 	}
 	return "remove it from that file"
@@ -69,7 +69,7 @@ func (s *usersService) reportNamesakes(ctx context.Context, file string, names .
 	if c, revoked := report.Confirmation(); revoked && c.Confirmed < c.Members {
 		timeout = unreachableTimeout
 	}
-	responses := fanout.Ask[filecompare.Digests](ctx, s.core.peers.Ask, timeout, filecompare.Topic, []byte(rand.Text()))
+	responses := peer.AskAll[files.Digests](ctx, s.core.peers.Ask, timeout, files.CompareTopic, []byte(rand.Text()))
 	var sentences []string
 	for _, name := range names {
 		var nodes []string
@@ -93,6 +93,6 @@ func (s *usersService) reportNamesakes(ctx context.Context, file string, names .
 // reportFileUser is reportNamesakes for a user. No file can have a reserved one.
 func (s *usersService) reportFileUser(ctx context.Context, name string) {
 	if _, reserved := account.LookupReservedUser(name); !reserved {
-		s.reportNamesakes(ctx, filecompare.Users, name)
+		s.reportNamesakes(ctx, files.ComparedUsers, name)
 	}
 }

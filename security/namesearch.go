@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/security/query"
+	"jeton/store/query"
 )
 
 // NameSearch selects a page of the users, roles or service accounts. Those that somebody has

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/query"
+	"jeton/model/account"
+	"jeton/store/query"
 )
 
 func TestAPageReadsOnlyItsOwnValues(t *testing.T) {

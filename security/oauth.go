@@ -10,11 +10,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/auth/budget"
 	"jeton/fsm"
-	"jeton/internal/budget"
-	"jeton/security/account"
+	"jeton/model/account"
+	"jeton/model/token"
 	"jeton/security/internal/oauthledger"
-	"jeton/security/token"
 )
 
 // TokenRequest is a request for an OAuth 2.0 token; a field that was not sent is nil.

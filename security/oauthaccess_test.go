@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/files"
 	"jeton/fsm"
-	"jeton/security/token"
-	"jeton/security/userfile"
+	"jeton/model/token"
 )
 
 // withAnotherSecret changes a token's text where its secret is.
@@ -186,7 +186,7 @@ func TestATokenEndsWithItsOwnerAndItsSecret(t *testing.T) {
 		}, false},
 		{"nothing happens to a file token", fileToken, func(*node) {}, true},
 		{"a file user is removed", fileUser, func(n *node) {
-			if _, err := userfile.Delete(n.dir, "filer"); err != nil {
+			if _, err := files.DeleteUser(n.dir, "filer"); err != nil {
 				n.world.T.Fatal(err)
 			}
 			n.eventually(func() bool { _, there := n.directory.FileUsers().Lookup("filer"); return !there })
@@ -257,7 +257,7 @@ func TestAFileUsersTokenIsValidWhereTheFileHasTheUser(t *testing.T) {
 	nodes := tokenNodes(t, 3)
 	nodes[0].fileUser("filer", "secret of filer", "tokens")
 	here, _ := nodes[0].directory.FileUsers().Lookup("filer")
-	if _, err := userfile.Add(nodes[1].dir, "filer", here.Hash, []string{"viewers"}); err != nil {
+	if _, err := files.AddUser(nodes[1].dir, "filer", here.Hash, []string{"viewers"}); err != nil {
 		t.Fatal(err)
 	}
 	nodes[1].eventually(func() bool { u, _ := nodes[1].directory.FileUsers().Lookup("filer"); return len(u.Roles) == 1 })

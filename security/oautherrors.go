@@ -3,7 +3,7 @@ package security
 import (
 	"errors"
 
-	"jeton/internal/errcode"
+	"jeton/internal/codes"
 )
 
 // Errors of the token service.
@@ -11,7 +11,7 @@ var (
 	// ErrServiceAccountGrant: a service account asked for an access token of its own.
 	ErrServiceAccountGrant = errors.New("OAuth2 token creation is not supported for service accounts")
 	// ErrTokensDisabled: the OAuth 2.0 token service is off on this node.
-	ErrTokensDisabled = errcode.TokensDisabled.Wrap(errors.New("security tokens are not enabled"))
+	ErrTokensDisabled = codes.TokensDisabled.Wrap(errors.New("security tokens are not enabled"))
 	// ErrNothingToInvalidate: invalidation of an unknown token, in a cluster that never
 	// had an OAuth token.
 	ErrNothingToInvalidate = errors.New("failed to invalidate token")

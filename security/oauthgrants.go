@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/token"
 )
 
 const grantTypeRefresh = "refresh_token"

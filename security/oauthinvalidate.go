@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/token"
 )
 
 // Invalidation selects the OAuth tokens to invalidate: one by its text, or all of a user,

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"jeton/internal/testing/servicetest"
+	"jeton/model/token"
 	"jeton/security/internal/oauthledger"
-	"jeton/security/token"
 )
 
 func (n *node) expectInvalidated(i Invalidation, want Invalidated) {

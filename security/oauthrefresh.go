@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"jeton/model/token"
 	"jeton/security/internal/oauthledger"
-	"jeton/security/token"
 )
 
 // refusedGrant turns a refusal of the ledger into a GrantError. It returns other errors unchanged.

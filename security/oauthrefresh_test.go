@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/model/token"
 	"jeton/security/internal/oauthledger"
-	"jeton/security/token"
 )
 
 func refused(description string) *GrantError { return &GrantError{"invalid_grant", description} }

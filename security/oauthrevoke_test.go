@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 func (n *node) revoke(who Identity, text string) {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // accessFor returns an access token that a service account creates with its token.

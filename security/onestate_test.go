@@ -3,9 +3,9 @@ package security
 import (
 	"testing"
 
+	"jeton/auth/files"
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/userfile"
+	"jeton/model/account"
 )
 
 // Credential and roles must come from one state: a revoked credential must not get roles
@@ -143,7 +143,7 @@ func TestATokenThatMayNotRunAsAnotherDoesNotEvenDeleteItself(t *testing.T) {
 
 func (n *node) fileUserIsGone(name string) {
 	n.world.T.Helper()
-	if _, err := userfile.Delete(n.dir, name); err != nil {
+	if _, err := files.DeleteUser(n.dir, name); err != nil {
 		n.world.T.Fatal(err)
 	}
 	n.eventually(func() bool {

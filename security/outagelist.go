@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/internal/clustersettings"
-	"jeton/internal/outage"
-	"jeton/security/service"
+	"jeton/model/clustersettings"
+	"jeton/model/service"
+	"jeton/protect/outage"
 )
 
 // listOutages asks the members which services may run on their outage time. reachable says whether all of them

@@ -7,11 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"jeton/auth/replica"
+	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/clustersettings"
-	"jeton/internal/fanout"
-	"jeton/internal/freshness"
-	"jeton/security/internal/replica"
+	"jeton/model/clustersettings"
 )
 
 // KeepOutages lets this node honour the outage times of services until ctx ends. It is for the program that
@@ -33,7 +32,7 @@ func (s *protectLocal) Removing(ctx context.Context, id string, remove func() er
 	tell := func(pause time.Duration) {
 		if s.core.state.Current().Outages().InUse() {
 			body, _ := json.Marshal(leaving{id, pause}) // a string and a number cannot fail
-			ask[fanout.Raw](context.WithoutCancel(ctx), s.core.peers, topicLeaving, body)
+			ask[peer.RawResponse](context.WithoutCancel(ctx), s.core.peers, topicLeaving, body)
 		}
 	}
 	tell(time.Minute)
@@ -73,7 +72,7 @@ func (s *protectService) withOutage(ctx context.Context, service string, floor u
 	if _, chosen := s.core.state.Current().Outages().Service(service); !chosen {
 		return ctx
 	}
-	return replica.WithOutage(ctx, func(permit freshness.Permit, state *fsm.State) bool {
+	return replica.WithOutage(ctx, func(permit peer.ReadPermit, state *fsm.State) bool {
 		return state.Index() >= floor && s.outages.Left(permit, state, service) > 0
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // ownerDetails are what a token stores about its owner besides name and realm, so that

@@ -9,8 +9,8 @@ import (
 	"jeton/fsm"
 	"jeton/internal/testing/servicetest"
 	"jeton/internal/testing/testkit"
-	"jeton/security/account"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/token"
 )
 
 func (n *node) changePassword(who Identity, name, password string) {

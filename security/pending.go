@@ -7,12 +7,12 @@ import (
 	"strconv"
 	"strings"
 
+	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/clustersettings"
-	"jeton/internal/fanout"
-	"jeton/internal/outage"
-	"jeton/internal/resource"
 	"jeton/internal/text/wildcard"
+	"jeton/model/clustersettings"
+	"jeton/model/resource"
+	"jeton/protect/outage"
 )
 
 const (
@@ -167,7 +167,7 @@ func (s *protectService) exposures(ctx context.Context, state *fsm.State, index 
 	if !allReachable {
 		timeout = unreachableTimeout
 	}
-	responses := fanout.Ask[[]string](ctx, s.core.peers.Ask, timeout, topicUninformed, strconv.AppendUint(nil, index, 10))
+	responses := peer.AskAll[[]string](ctx, s.core.peers.Ask, timeout, topicUninformed, strconv.AppendUint(nil, index, 10))
 	answers := outage.Answers{}
 	for _, r := range responses.Successful() {
 		answers[r.ID] = r.Value

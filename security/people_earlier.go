@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/internal/person"
-	"jeton/internal/reason"
+	"jeton/internal/codes"
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/shell"
-	"jeton/security/account"
+	"jeton/model/account"
+	"jeton/model/person"
 )
 
 // A new op.issuer gives everybody a new ID, and so does a new rp.client_id at Entra ID. This file keeps
@@ -88,8 +88,8 @@ func (s *ssoService) refuseIfDisabledEarlier(ctx context.Context, state *fsm.Sta
 			text, command = "the provider sent no claim [email], by which Jeton recognizes people who were disabled under an earlier op.issuer or rp.client_id. "+
 				"Sign in with the scope email, or ask an administrator to set claims.principal", ""
 		}
-		s.core.audit.refusedSignIn(ctx, claims.Principal(), reason.AccountDisabled, text)
-		return &SignInError{reason: reason.AccountDisabled, claims: *claims, Command: command, text: text}
+		s.core.audit.refusedSignIn(ctx, claims.Principal(), codes.ReasonAccountDisabled, text)
+		return &SignInError{reason: codes.ReasonAccountDisabled, claims: *claims, Command: command, text: text}
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/person"
+	"jeton/model/person"
 )
 
 func TestWhoIsTakenForADisabledPerson(t *testing.T) {

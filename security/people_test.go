@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // This node has the fewer groups already, but a node that lags may not, and may still hold its lease.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 func TestAChangeNeedsEveryPrivilegeThatItsPermissionJoins(t *testing.T) {

@@ -6,12 +6,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/auth/jwt"
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/internal/resource"
+	"jeton/model/resource"
+	"jeton/model/service"
 	"jeton/security/internal/serviceca"
-	"jeton/security/internal/stored"
-	"jeton/security/internal/trustindex"
-	"jeton/security/service"
 )
 
 // policy is a service's record in the form that decides about requests.
@@ -38,7 +38,7 @@ func newPolicy(record *fsm.Record) *policy {
 		}
 	}
 	slices.Sort(callers)
-	return &policy{Policy: service.Compile(*settings), record: record, callers: []GatewayCondition{{trustindex.KindAny, slices.Compact(callers)}}}
+	return &policy{Policy: service.Compile(*settings), record: record, callers: []GatewayCondition{{jwt.KindAny, slices.Compact(callers)}}}
 }
 
 // requirement returns what chooses among the trusts that a JWT matches. p may be nil.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/security/token"
-	"jeton/security/workload"
+	"jeton/model/token"
+	"jeton/model/workload"
 )
 
 // maxCredential bounds a presented credential, in bytes.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/security/account"
+	"jeton/model/account"
 	"jeton/security/internal/bulk"
-	"jeton/security/internal/stored"
 )
 
 // BuiltinPrivileges are the names of all privileges, sorted.

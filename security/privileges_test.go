@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"jeton/internal/testing/servicetest"
-	"jeton/security/account"
+	"jeton/model/account"
 	"jeton/security/internal/bulk"
 )
 

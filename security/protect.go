@@ -7,12 +7,12 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"jeton/internal/fanout"
-	jetonfleet "jeton/internal/fleet"
-	"jeton/internal/lending"
-	"jeton/internal/memory"
-	"jeton/internal/outage"
-	"jeton/security/internal/calls"
+	"jeton/cluster/peer"
+	"jeton/internal/capacity"
+	"jeton/protect/calls"
+	jetonfleet "jeton/protect/fleet"
+	"jeton/protect/lending"
+	"jeton/protect/outage"
 	"jeton/security/internal/guarduses"
 	"jeton/security/internal/serviceca"
 )
@@ -22,7 +22,7 @@ type protectConfig struct {
 	// Lending lets guards borrow from the node's lease.
 	Lending lending.Node
 	// Memory keeps the counts of calls from growing while the state is too large for the node; nil: they always may.
-	Memory *memory.Watch
+	Memory *capacity.MemoryWatch
 }
 
 // protectService has the operations for gateways, guards and the owners of services.
@@ -92,9 +92,9 @@ func (s *protectLocal) Topics() map[string]func(ctx context.Context, body []byte
 		topicNoteCalls:  s.noteCallsNow,
 		topicOpenTokens: s.listOpenTokens,
 		topicGuards:     s.localGuards,
-		topicFleet:      fanout.Handler(s.fleet.Respond),
-		topicLastHour:   fanout.Handler(s.localHour),
-		topicLastHours:  fanout.Handler(s.localHours),
+		topicFleet:      peer.BroadcastHandler(s.fleet.Respond),
+		topicLastHour:   peer.BroadcastHandler(s.localHour),
+		topicLastHours:  peer.BroadcastHandler(s.localHours),
 		topicUninformed: s.uninformedGuards,
 		topicLeaving:    s.prepareToLeave,
 	}

@@ -5,8 +5,8 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/clustersettings"
-	"jeton/internal/outage"
+	"jeton/model/clustersettings"
+	"jeton/protect/outage"
 )
 
 // Protection is all that the proposer knows about the services that Jeton protects. A service may choose to keep

@@ -8,7 +8,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/testing/servicetest"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // justElected is the log of a new cluster's first leader, which confirms rounds before it has any entry.

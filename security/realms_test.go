@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 func (n *node) expectRealm(name, password string, want Realm) {

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"jeton/fsm"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // checkAccountName returns what is wrong with the name of a user-managed account. The first

@@ -3,14 +3,14 @@ package security
 import (
 	"bytes"
 
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/internal/resource"
-	"jeton/internal/rolemapping"
-	"jeton/security/account"
-	"jeton/security/internal/reduction"
-	"jeton/security/internal/stored"
-	"jeton/security/service"
-	"jeton/security/trust"
+	"jeton/model/account"
+	"jeton/model/reduction"
+	"jeton/model/resource"
+	"jeton/model/rolemapping"
+	"jeton/model/service"
+	"jeton/model/trust"
 )
 
 // reduces reports whether the settings only take away rights that the previous settings gave.

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"testing"
 
-	"jeton/internal/resource"
 	"jeton/internal/testing/testkit"
+	"jeton/model/resource"
 )
 
 // keyChange has two versions of a record that differ in one key.

@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"slices"
 
-	"jeton/internal/fanout"
-	"jeton/internal/reason"
-	"jeton/security/internal/calls"
-	"jeton/security/service"
+	"jeton/cluster/peer"
+	"jeton/internal/codes"
+	"jeton/model/service"
+	"jeton/protect/calls"
 )
 
 const topicLastHours = "last_hours"
@@ -23,7 +23,7 @@ type hoursRequest struct {
 func (s *protectService) addRates(ctx context.Context, summary service.Summary) {
 	request := hoursRequest{Until: s.core.Now().UnixMilli()}
 	for _, r := range summary.Refusals {
-		if request.Until-r.LastSeen < reason.RecentTime.Milliseconds() {
+		if request.Until-r.LastSeen < codes.RefusalRecentTime.Milliseconds() {
 			request.Services = append(request.Services, r.Service)
 		}
 	}
@@ -31,10 +31,10 @@ func (s *protectService) addRates(ctx context.Context, summary service.Summary) 
 	if summary.MissingNodes != nil { // the summary has already waited for those nodes
 		timeout /= 4
 	}
-	var nodes fanout.Responses[map[string]service.Hour]
+	var nodes peer.Responses[map[string]service.Hour]
 	if request.Services = slices.Compact(request.Services); request.Services != nil {
 		body, _ := json.Marshal(request) // strings and a number cannot fail
-		nodes = fanout.Ask[map[string]service.Hour](ctx, s.core.peers.Ask, timeout, topicLastHours, body)
+		nodes = peer.AskAll[map[string]service.Hour](ctx, s.core.peers.Ask, timeout, topicLastHours, body)
 	}
 	for i, r := range summary.Refusals {
 		hour := service.Hour{Until: request.Until, MissingNodes: nodes.Missing()}

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"jeton/fsm"
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // Callers is all that a dry run knows about the services that Jeton protects. Package protect implements it.

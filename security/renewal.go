@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/internal/lifetime"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/lifetime"
+	"jeton/model/token"
 )
 
 // actionRenew is the audit log's name for a renewal. No privilege grants it: only a renewable token may.

@@ -5,16 +5,16 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/reason"
-	"jeton/security/token"
+	"jeton/internal/codes"
+	"jeton/model/token"
 )
 
 func TestATokenThatBecomesInvalidDuringItsRenewalIsRefusedWithTheReason(t *testing.T) {
 	for want, meanwhile := range map[string]func(*node){
-		reason.Revoked: func(n *node) {
+		codes.ReasonRevoked: func(n *node) {
 			expectPermitted(t, second(n.DeleteServiceToken(t.Context(), elastic, "apps", "worker", "token1")))
 		},
-		reason.Expired: func(n *node) { n.world.Later(time.Hour) },
+		codes.ReasonExpired: func(n *node) { n.world.Later(time.Hour) },
 	} {
 		n := oneNode(t)
 		n.account(true)

@@ -10,8 +10,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/internal/freshness"
-	"jeton/internal/outage"
+	"jeton/protect/outage"
 )
 
 // Report describes how a request was decided.
@@ -44,7 +43,7 @@ func reportOf(ctx context.Context) *Report {
 // Two values of Read: a lease allowed the answer from this node's state, or the node's own files
 // decided.
 const (
-	ReadByLease = string(freshness.ByLease)
+	ReadByLease = string(peer.ReadByLease)
 	ReadByFile  = "file"
 )
 
@@ -71,7 +70,7 @@ func (r *Report) foundTokenInBasic() {
 func (r *Report) TokenInBasic() bool { return r != nil && r.tokenInBasic.Load() }
 
 func rank(read string) int {
-	return slices.Index([]string{"", ReadByFile, ReadByLease, string(freshness.ByRound), string(freshness.ByStale)}, read)
+	return slices.Index([]string{"", ReadByFile, ReadByLease, string(peer.ReadByRound), string(peer.ReadByStale)}, read)
 }
 
 func (r *Report) confirmed(c peer.Confirmation) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"jeton/security/audit"
+	"jeton/auth/audit"
 )
 
 // Request describes the HTTP request or the request of another node that an

@@ -5,13 +5,13 @@ import (
 	"reflect"
 	"slices"
 
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/internal/resource"
-	"jeton/internal/rolemapping"
-	"jeton/security/account"
-	"jeton/security/internal/reduction"
-	"jeton/security/internal/stored"
-	"jeton/security/service"
+	"jeton/model/account"
+	"jeton/model/reduction"
+	"jeton/model/resource"
+	"jeton/model/rolemapping"
+	"jeton/model/service"
 )
 
 // ReviewDifferences decides about the records that differ between the state and a staged backup, as

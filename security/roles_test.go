@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/errcode"
+	"jeton/internal/codes"
 	"jeton/internal/testing/servicetest"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // descriptor reads a role as a request has it.
@@ -237,7 +237,7 @@ func TestRolesOfABulkRequestAreIndependent(t *testing.T) {
 	want := BulkResult{
 		Created: []string{"new-2", "new-1"}, Updated: []string{"other"}, Noop: []string{"same"},
 		Failed: []BulkFailure{
-			{"superuser", errcode.ReservedRole.Wrap(&ArgumentError{"role [superuser] is reserved and cannot be modified."})},
+			{"superuser", codes.ReservedRole.Wrap(&ArgumentError{"role [superuser] is reserved and cannot be modified."})},
 			{" ", invalidWith(account.CheckName("role", " ").Error())},
 		},
 	}
@@ -248,7 +248,7 @@ func TestRolesOfABulkRequestAreIndependent(t *testing.T) {
 	got, err = here.DeleteRoles(t.Context(), elastic, []string{"unknown", "new-2", "viewer", "new-1", "new-2"})
 	want = BulkResult{
 		Deleted: []string{"new-2", "new-1"}, NotFound: []string{"unknown"},
-		Failed: []BulkFailure{{"viewer", errcode.ReservedRole.Wrap(&ArgumentError{"role [viewer] is reserved and cannot be deleted"})}},
+		Failed: []BulkFailure{{"viewer", codes.ReservedRole.Wrap(&ArgumentError{"role [viewer] is reserved and cannot be deleted"})}},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, %v; want %+v", got, err, want)

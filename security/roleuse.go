@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // Holders are those to whom a role is assigned, each list sorted.

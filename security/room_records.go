@@ -3,7 +3,7 @@ package security
 import (
 	"cmp"
 
-	"jeton/internal/person"
+	"jeton/model/person"
 )
 
 // recordsConfig is what a recordsService needs beside the Core. All fields are optional.

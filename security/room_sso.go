@@ -1,6 +1,6 @@
 package security
 
-import "jeton/internal/person"
+import "jeton/model/person"
 
 // ssoService has the operations on people who sign in through the provider.
 type ssoService struct {

@@ -7,23 +7,16 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/auth/audit"
+	"jeton/auth/files"
+	"jeton/auth/jwt"
+	"jeton/auth/replica"
+	"jeton/auth/slowhash"
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/diskspace"
-	"jeton/internal/filecompare"
-	"jeton/internal/freshness"
-	"jeton/internal/memory"
-	"jeton/security/audit"
-	"jeton/security/internal/issuerkeys"
-	"jeton/security/internal/jwtverify"
+	"jeton/internal/capacity"
+	"jeton/model/token"
 	"jeton/security/internal/lastuse"
-	"jeton/security/internal/replica"
-	"jeton/security/internal/slowhash"
-	"jeton/security/internal/trustindex"
-	"jeton/security/rolefile"
-	"jeton/security/token"
-	"jeton/security/tokenfile"
-	"jeton/security/userfile"
 )
 
 // Config is what a Core needs. Auditor, Bounds, Disk, SnapshotOverdue, Memory and Logger are optional.
@@ -32,9 +25,9 @@ type Config struct {
 	Peers Peers
 	State *fsm.Machine
 	// Files, FileUsers and FileRoles are the node's own service tokens, users and roles.
-	Files     *tokenfile.Store
-	FileUsers *userfile.Store
-	FileRoles *rolefile.Store
+	Files     *files.TokenStore
+	FileUsers *files.UserStore
+	FileRoles *files.RoleStore
 	// PasswordHashing makes the hashes of new passwords.
 	PasswordHashing token.Algorithm
 	Tokens          TokenService
@@ -50,11 +43,11 @@ type Config struct {
 	// Bounds limit what Now may cause for good; nil believes it.
 	Bounds TimeBounds
 	// Disk refuses the changes that can wait while the disk is nearly full; nil refuses none.
-	Disk *diskspace.Reserve
+	Disk *capacity.DiskReserve
 	// SnapshotOverdue reports whether the log grows faster than snapshots shorten it; nil: it never does.
 	SnapshotOverdue func() bool
 	// Memory refuses growth while the state is too large for the node; nil refuses none.
-	Memory *memory.Watch
+	Memory *capacity.MemoryWatch
 	Logger *slog.Logger
 }
 
@@ -85,15 +78,15 @@ type Core struct {
 	tokenService TokenService
 	requireTLS   bool
 
-	proposer      *proposer             // changes the state
-	asNode        Permission            // records uses
-	verifier      *slowhash.Verifier    // compares secrets with slow hashes
-	authenticator *authenticator        // checks passwords and service tokens
-	jwts          *jwtverify.Verifier   // checks the signatures of JWTs
-	keys          *issuerkeys.KeyKeeper // fetches the keys of issuers
+	proposer      *proposer          // changes the state
+	asNode        Permission         // records uses
+	verifier      *slowhash.Verifier // compares secrets with slow hashes
+	authenticator *authenticator     // checks passwords and service tokens
+	jwts          *jwt.Verifier      // checks the signatures of JWTs
+	keys          *jwt.KeyKeeper     // fetches the keys of issuers
 	uses          *lastuse.Recorder
 	expiredUses   lastuse.Expired
-	fileComparer  filecompare.Comparer
+	fileComparer  files.Comparer
 	now           func() time.Time
 }
 
@@ -112,7 +105,7 @@ func newCore(c Config) (*Core, error) {
 	core := &Core{
 		audit:        &auditTrail{c.Auditor, c.Now},
 		replica:      replica.New(c.Log, c.State, c.AuthTimeout, reportRead),
-		directory:    &directory{files: c.Files, fileUsers: c.FileUsers, fileRoles: c.FileRoles, trusts: new(trustindex.Index), now: c.Now},
+		directory:    &directory{files: c.Files, fileUsers: c.FileUsers, fileRoles: c.FileRoles, trusts: new(jwt.TrustIndex), now: c.Now},
 		state:        c.State,
 		peers:        c.Peers,
 		bounds:       c.Bounds,
@@ -130,9 +123,9 @@ func newCore(c Config) (*Core, error) {
 	}
 	core.asNode = core.AsNode()
 	core.uses = lastuse.New(func(account string) string { return core.budgetOf(c.State.Current(), account) })
-	core.keys = issuerkeys.NewKeyKeeper(c.State, core.asNode.Outcome, core.askForKeys, c.Now)
+	core.keys = jwt.NewKeyKeeper(c.State, core.asNode.Outcome, core.askForKeys, c.Now)
 	core.authenticator = &authenticator{core.replica, core.directory, core.verifier, core.uses, unknown, c.Now}
-	core.jwts = jwtverify.New(core.replica, &core.directory.issuers, slowhash.NewVerifier(source), core.keys.UnknownKey, c.Now)
+	core.jwts = jwt.NewVerifier(core.replica, &core.directory.issuers, slowhash.NewVerifier(source), core.keys.UnknownKey, c.Now)
 	return core, nil
 }
 
@@ -159,7 +152,7 @@ type Log interface {
 	ReadIndex(ctx context.Context) (uint64, error)
 
 	// Permit says whether this node may answer from its own state at this moment.
-	Permit() freshness.Permit
+	Permit() peer.ReadPermit
 }
 
 // Peers reaches the members of the cluster.

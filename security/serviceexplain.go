@@ -6,10 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/headers"
-	"jeton/internal/resource"
-	"jeton/security/account"
-	"jeton/security/service"
+	"jeton/model/account"
+	"jeton/model/resource"
+	"jeton/model/service"
 )
 
 // ExplainService says which rule of a service admits a request, or why none does. The caller must be
@@ -60,7 +59,7 @@ func (s *protectService) ExplainService(ctx context.Context, who Identity, name 
 		caller.Roles = s.core.directory.narrowed(state, known, q.Roles).existingRoles()
 	}
 	_, query, _ := strings.Cut(q.Path, "?")
-	request := service.Request{Method: q.Method, Target: q.Path, Override: headers.Override(nil, query)}
+	request := service.Request{Method: q.Method, Target: q.Path, Override: service.MethodOverride(nil, query)}
 	e := rules.Explain(caller, request, sees)
 	if note != "" && e.Outcome != service.OutcomePublic {
 		e.Reasons = append(e.Reasons, note)

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"jeton/fsm"
-	"jeton/internal/resource"
-	"jeton/security/account"
+	"jeton/model/account"
+	"jeton/model/resource"
 	"jeton/security/internal/serviceca"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/lending"
+	"jeton/protect/lending"
 )
 
 const ordersWithAutoTLS = `{"url": "https://orders.example", "tls": "auto", "allow": {"web": {"accounts": ["shop/web"]}}}`

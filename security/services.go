@@ -7,14 +7,14 @@ import (
 	"net/http"
 	"time"
 
+	"jeton/auth/audit"
 	"jeton/fsm"
-	"jeton/internal/lending"
-	"jeton/internal/reason"
+	"jeton/internal/codes"
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/timevalue"
-	"jeton/security/audit"
-	"jeton/security/service"
-	"jeton/security/token"
+	"jeton/model/service"
+	"jeton/model/token"
+	"jeton/protect/lending"
 )
 
 // ServiceRequest is a request for a service, as a gateway describes it.
@@ -191,14 +191,14 @@ func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest, clock func(
 	}
 	now.Roles = now.existingRoles()
 	v.caller = now
-	unmet, why, admitted := "", reason.NoRule, false
+	unmet, why, admitted := "", codes.ReasonNoRule, false
 	switch {
 	case v.policy == nil:
-		unmet, why = "a rule of the service "+r.Service+", which does not exist", reason.UnknownService
+		unmet, why = "a rule of the service "+r.Service+", which does not exist", codes.ReasonUnknownService
 	case !now.ServiceAccount && !now.callsAsPerson():
-		unmet, why = UnmetServiceAccount, reason.NotAnAccount
+		unmet, why = UnmetServiceAccount, codes.ReasonNotAnAccount
 	case !v.policy.takesTokenOf(now):
-		unmet, why = "a token that is not bound to another service", reason.WrongAudience
+		unmet, why = "a token that is not bound to another service", codes.ReasonWrongAudience
 	default:
 		if v.rule, admitted = v.policy.Admits(now.asCaller(), r.Request); admitted {
 			return
@@ -211,7 +211,7 @@ func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest, clock func(
 			return
 		}
 		if name, found := unexpired.ExpiredRule(now.asCaller(), r.Request); found {
-			unmet, why = "the rule "+name+", which expired at "+timevalue.InstantText(v.policy.Allow[name].Expires), reason.RuleExpired
+			unmet, why = "the rule "+name+", which expired at "+timevalue.InstantText(v.policy.Allow[name].Expires), codes.ReasonRuleExpired
 		}
 	}
 	v.refusal = &PermissionError{Action: actionGateway, Caller: now, MissingRoles: now.MissingRoles(), Unmet: unmet, Code: why}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/token"
 )
 
 // The browser console's sessions are access tokens that nothing else accepts, so they also

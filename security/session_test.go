@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 func TestASessionEndsWithItsHourItsPasswordOrBySigningOut(t *testing.T) {

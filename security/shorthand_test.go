@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"jeton/internal/resource"
-	"jeton/security/account"
-	"jeton/security/service"
-	"jeton/security/trust"
+	"jeton/model/account"
+	"jeton/model/resource"
+	"jeton/model/service"
+	"jeton/model/trust"
 )
 
 // PutIssuer creates or replaces an issuer. If the issuer keeps fetched keys, it then refreshes them like

@@ -3,10 +3,10 @@ package security
 import (
 	"strings"
 
-	"jeton/internal/person"
-	"jeton/internal/reason"
+	"jeton/internal/codes"
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/shell"
+	"jeton/model/person"
 )
 
 // SignInError refuses a person whom the provider has authenticated. Its text is for that person.
@@ -27,9 +27,9 @@ func (e *SignInError) Error() string {
 	}
 	name := safetext.Line(e.claims.Name)
 	switch e.reason {
-	case reason.AccountDisabled:
+	case codes.ReasonAccountDisabled:
 		return "the person " + name + " is disabled in this cluster"
-	case reason.Misconfigured:
+	case codes.ReasonMisconfigured:
 		return "the person " + name + " cannot sign in, because a local user is named " + e.claims.Principal()
 	}
 	text := "no role mapping gives " + name + " a role. "

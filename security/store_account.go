@@ -4,11 +4,11 @@ import (
 	"context"
 	"slices"
 
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/internal/errcode"
-	"jeton/internal/resource"
-	"jeton/security/account"
-	"jeton/security/internal/stored"
+	"jeton/internal/codes"
+	"jeton/model/account"
+	"jeton/model/resource"
 )
 
 // accountStore stores user-managed service accounts.
@@ -32,7 +32,7 @@ func (accountStore) delete(_ context.Context, c *change) (fsm.Conditional, error
 func (accountStore) refusal(c *change, code fsm.Code) error {
 	switch principal := c.name.String(); {
 	case code == fsm.HasTokens && c.settings != nil:
-		return errcode.LeftoverTokens.Wrap(&ArgumentError{"cannot create service account [" + principal + "] because it has leftover service tokens; delete the tokens first"})
+		return codes.LeftoverTokens.Wrap(&ArgumentError{"cannot create service account [" + principal + "] because it has leftover service tokens; delete the tokens first"})
 	case code == fsm.HasTokens:
 		return &ArgumentError{"cannot delete service account [" + principal + "] because it has service tokens; delete the tokens first, or set force=true to delete the account and leave its tokens in place"}
 	case code == fsm.HasTrusts:

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"jeton/fsm"
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // TokenHeaderError refuses a request because its gateway or guard does not know the service's

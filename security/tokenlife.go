@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/errcode"
-	"jeton/security/account"
-	"jeton/security/internal/lifetime"
-	"jeton/security/token"
+	"jeton/internal/codes"
+	"jeton/model/account"
+	"jeton/model/lifetime"
+	"jeton/model/token"
 )
 
 // TokenOptions are the optional properties of a new service token.
@@ -147,7 +147,7 @@ func (s *tokensService) rotate(ctx context.Context, perm Permission, record *fsm
 	if renewable {
 		renewal, err := lifetime.RenewalOf(now.UnixMilli(), expires)
 		if err != nil {
-			return CreatedToken{}, errcode.ExpiryRequired.Wrap(&ArgumentError{err.Error()})
+			return CreatedToken{}, codes.ExpiryRequired.Wrap(&ArgumentError{err.Error()})
 		}
 		// The grace period ends before the first renewal, which would cut it short.
 		c.Lifetime, c.PreviousUntil = renewal.Lifetime, min(c.PreviousUntil, lifetime.Due(expires, renewal.Lifetime))

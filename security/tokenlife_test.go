@@ -9,9 +9,9 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/testing/servicetest"
-	"jeton/security/account"
-	"jeton/security/internal/lifetime"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/lifetime"
+	"jeton/model/token"
 )
 
 // rotateFleet rotates a token of elastic/fleet-server.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/internal/lifetime"
-	"jeton/security/internal/listing"
+	"jeton/model/lifetime"
+	"jeton/store/query"
 )
 
 // TokenFilter selects the index-backed tokens that meet all of its conditions. The zero value selects all tokens.
@@ -59,7 +59,7 @@ func (s *tokensService) ListTokens(ctx context.Context, who Identity, f TokenFil
 	if err != nil {
 		return list, err
 	}
-	now, pattern := s.core.Now(), listing.NewTokenPattern(f.Match)
+	now, pattern := s.core.Now(), query.NewTokenPattern(f.Match)
 	listed := func(t *fsm.ServiceToken) bool {
 		return unused(lifetime.LastTouched(t)) && f.selects(state, t, now) && (creator == nil || creator.received(t))
 	}
@@ -88,7 +88,7 @@ func (s *tokensService) ListTokens(ctx context.Context, who Identity, f TokenFil
 }
 
 // matchingTokens yields the visible tokens that the pattern selects.
-func matchingTokens(v visible, state *fsm.State, pattern listing.TokenPattern) iter.Seq[*fsm.ServiceToken] {
+func matchingTokens(v visible, state *fsm.State, pattern query.TokenPattern) iter.Seq[*fsm.ServiceToken] {
 	accounts := slices.DeleteFunc(pattern.Accounts(state), func(principal string) bool { return !v.has(principal) })
 	return pattern.Tokens(state, accounts...)
 }

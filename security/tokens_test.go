@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/token"
 )
 
 func (n *node) tryCreate(namespace, service, name string) (CreatedToken, error) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"jeton/fsm"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // TokenScan reads the index-backed tokens that a caller may see, in one pass.

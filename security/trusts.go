@@ -5,11 +5,11 @@ import (
 	"context"
 	"time"
 
+	"jeton/auth/stored"
 	"jeton/fsm"
-	"jeton/security/account"
-	"jeton/security/internal/listing"
-	"jeton/security/internal/stored"
-	"jeton/security/trust"
+	"jeton/model/account"
+	"jeton/model/trust"
+	"jeton/store/query"
 )
 
 // clusterName returns oauth.issuer, or what the first trust will set it to.
@@ -46,8 +46,8 @@ func (s *trustsService) Trusts(ctx context.Context, who Identity, f TrustFilter)
 	if err != nil {
 		return nil, err
 	}
-	return listing.Trusts(state, f.Account, func(t *fsm.Trust) bool {
-		return (f.Name == "" || t.Name == f.Name) && (f.Issuer == "" || t.Issuer == f.Issuer) && unused(listing.TrustTouched(t)) && perm.Visible().has(t.Account) &&
+	return query.Trusts(state, f.Account, func(t *fsm.Trust) bool {
+		return (f.Name == "" || t.Name == f.Name) && (f.Issuer == "" || t.Issuer == f.Issuer) && unused(query.TrustTouched(t)) && perm.Visible().has(t.Account) &&
 			(!f.Exposed || len(stored.TrustSettings(t).Exposures(issuerOf(state, t.Issuer))) > 0)
 	}), nil
 }

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"time"
 
+	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/fanout"
 )
 
 // ManyUses receives a value when NoteUses should be called before its time. Pending uses keep
@@ -22,7 +22,7 @@ func (s *Core) NoteUses(ctx context.Context) error {
 // gatherUses makes every node record the uses that it would keep for up to a minute, and returns the
 // nodes that did not. A token's use is recorded once an hour, however often this is called.
 func (s *Core) gatherUses(ctx context.Context) (missing []string) {
-	return ask[fanout.Raw](ctx, s.peers, topicNoteUses, nil).Missing()
+	return ask[peer.RawResponse](ctx, s.peers, topicNoteUses, nil).Missing()
 }
 
 // noteUsesNow answers topicNoteUses. It has a separate context, so that it finishes even if the caller gives up.

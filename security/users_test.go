@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"jeton/internal/testing/servicetest"
-	"jeton/security/account"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/token"
 )
 
 func badUser(name string) *AuthenticationError {

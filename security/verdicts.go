@@ -9,8 +9,8 @@ import (
 	"weak"
 
 	"jeton/fsm"
-	"jeton/internal/person"
-	"jeton/internal/rolemapping"
+	"jeton/model/person"
+	"jeton/model/rolemapping"
 )
 
 // signIn is a person.Session in JSON, which each request only compares. It is empty for a session

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/person"
-	"jeton/internal/resource"
-	"jeton/internal/rolemapping"
-	"jeton/security/token"
+	"jeton/model/person"
+	"jeton/model/resource"
+	"jeton/model/rolemapping"
+	"jeton/model/token"
 )
 
 func (n *node) mapping(name, role, rules string) {

@@ -12,14 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/files"
 	"jeton/fsm"
-	"jeton/internal/lending"
 	"jeton/internal/testing/servicetest"
 	"jeton/internal/testing/testkit"
-	"jeton/security/rolefile"
-	"jeton/security/token"
-	"jeton/security/tokenfile"
-	"jeton/security/userfile"
+	"jeton/model/token"
+	"jeton/protect/lending"
 )
 
 const fleet = "elastic/fleet-server"
@@ -34,7 +32,7 @@ type node struct {
 	*servicetest.Node
 	world     *world
 	dir       string // of its files
-	tokenFile *tokenfile.Store
+	tokenFile *files.TokenStore
 	path      string // of its service_tokens
 }
 
@@ -46,17 +44,17 @@ func (w *world) node(fileLines ...string) *node {
 	dir := w.T.TempDir()
 	n := &node{Node: w.Node(), world: w, dir: dir, path: filepath.Join(dir, "service_tokens")}
 	n.write(fileLines...)
-	files := tokenfile.OpenOn(testkit.Machine(w.T), n.path, n.Logger)
-	w.T.Cleanup(files.Close)
-	fileUsers := userfile.OpenOn(testkit.Machine(w.T), dir, dir, n.Logger) // also its data directory
+	paths := files.OpenTokens(testkit.Machine(w.T), n.path, n.Logger)
+	w.T.Cleanup(paths.Close)
+	fileUsers := files.OpenUsers(testkit.Machine(w.T), dir, dir, n.Logger) // also its data directory
 	w.T.Cleanup(fileUsers.Close)
-	fileRoles := rolefile.OpenOn(testkit.Machine(w.T), filepath.Join(dir, "roles.yml"), n.Logger)
+	fileRoles := files.OpenRoles(testkit.Machine(w.T), filepath.Join(dir, "roles.yml"), n.Logger)
 	w.T.Cleanup(fileRoles.Close)
 	c := Config{
 		Log:             n.Log,
 		Peers:           n.Peers,
 		State:           n.State,
-		Files:           files,
+		Files:           paths,
 		FileUsers:       fileUsers,
 		FileRoles:       fileRoles,
 		PasswordHashing: cheapest(w.T),
@@ -76,7 +74,7 @@ func (w *world) node(fileLines ...string) *node {
 	if err != nil {
 		w.T.Fatal(err)
 	}
-	n.Service, n.tokenFile = service, files
+	n.Service, n.tokenFile = service, paths
 	maps.Copy(n.Answers, service.Topics())
 	return n
 }
@@ -197,7 +195,7 @@ func algorithm(t testing.TB, name string) token.Algorithm {
 // fileUser adds a user to the node's files and waits until they are loaded.
 func (n *node) fileUser(name, password string, roles ...string) {
 	n.world.T.Helper()
-	if _, err := userfile.Add(n.dir, name, hashed(n.world, password), roles); err != nil {
+	if _, err := files.AddUser(n.dir, name, hashed(n.world, password), roles); err != nil {
 		n.world.T.Fatal(err)
 	}
 	n.eventually(func() bool {

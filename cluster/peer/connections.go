@@ -13,9 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/system/connlimit"
 	"jeton/internal/system/errno"
-	"jeton/internal/system/unreachable"
+	"jeton/internal/system/sockets"
 )
 
 // peers decides which nodes are members, and tracks the open connections with them, in
@@ -167,7 +166,7 @@ func (d *dialer) dial(ctx context.Context, id, proto string) (net.Conn, error) {
 func (d *dialer) dialAddress(ctx context.Context, address, id, proto string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, ConnectTimeout)
 	defer cancel()
-	var other *unreachable.OtherClusterError
+	var other *OtherClusterError
 	config := &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		NextProtos:             []string{proto},
@@ -181,7 +180,7 @@ func (d *dialer) dialAddress(ctx context.Context, address, id, proto string) (ne
 			if name, found := d.peers.otherCluster(cs.PeerCertificates, err); found && id != "" {
 				// Finish the handshake, so that the other node sees this node's certificate and
 				// warns too. The connection is closed before it carries anything.
-				other = &unreachable.OtherClusterError{Cluster: name}
+				other = &OtherClusterError{Cluster: name}
 				return nil
 			}
 			if id != "" && got != "" && got != id {
@@ -234,7 +233,7 @@ func connID(c net.Conn) string {
 	if member, ok := c.(*memberConn); ok {
 		return member.id
 	}
-	if counted, ok := c.(*connlimit.Conn); ok {
+	if counted, ok := c.(*sockets.LimitedConn); ok {
 		c = counted.Conn
 	}
 	secure, ok := c.(*tls.Conn)

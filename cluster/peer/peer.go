@@ -9,7 +9,7 @@ package peer
 import (
 	"time"
 
-	"jeton/internal/problem"
+	"jeton/internal/codes"
 )
 
 // AnyTerm lets whichever node leads propose an entry.
@@ -64,7 +64,7 @@ type Overview struct {
 	Short   int64                   `json:"short,omitempty"`
 	Members map[string]MemberHealth `json:"members"` // by id
 	// Slow has the members that respond but do not keep up, by id. It is valid even if the rest is too old.
-	Slow map[string]problem.Problem `json:"slow,omitempty"`
+	Slow map[string]codes.Problem `json:"slow,omitempty"`
 	// Age is how long ago it arrived at this node.
 	Age time.Duration `json:"-"`
 	// OtherClusters names the nodes at discovery.seed_hosts that belong to another
@@ -86,13 +86,15 @@ type MemberHealth struct {
 	// Behind is set if the member lacks an entry that was committed BehindAfter ago.
 	Behind bool `json:"behind,omitempty"`
 	// Problem says why the member is damaged or not Healthy, if the leader knows.
-	Problem problem.Problem `json:"problem,omitzero"`
+	Problem codes.Problem `json:"problem,omitzero"`
 	// MemoryLimit is from the member's latest answer to any leader, in bytes; 0 is unknown.
 	MemoryLimit int64 `json:"memory_limit,omitempty"`
 }
 
 // Damaged reports whether the member has asked for its repair, and has not been repaired.
-func (h MemberHealth) Damaged() bool { return h.Problem.Is(problem.Unrepaired, problem.Rollback) }
+func (h MemberHealth) Damaged() bool {
+	return h.Problem.Is(codes.ProblemUnrepaired, codes.ProblemRollback)
+}
 
 // BehindAfter is how long a member may lack a committed entry before it counts as catching up. The number of
 // entries that it lacks says little, because a few large entries take minutes on a slow link.

@@ -13,10 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/system/connlimit"
 	"jeton/internal/system/logthrottle"
-	"jeton/internal/system/tcpwatch"
-	"jeton/internal/system/unreachable"
+	"jeton/internal/system/sockets"
 )
 
 // The cluster port is one TCP port for several protocols, selected by ALPN. The first two
@@ -138,7 +136,7 @@ func (p *Port) DialRaft(ctx context.Context, id string) (net.Conn, error) {
 	d.tcp = func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := p.dialer.tcp(ctx, network, address)
 		if err == nil {
-			tcpwatch.FailIfVanished(conn, func() { _ = conn.Close() }) // the watch ends with the connection
+			sockets.FailIfVanished(conn, func() { _ = conn.Close() }) // the watch ends with the connection
 		}
 		return conn, err
 	}
@@ -188,8 +186,8 @@ type acceptor struct {
 	config     *tls.Config
 	log        *slog.Logger
 	by         map[string]*connQueue // by protocol
-	handshakes *connlimit.Limiter
-	newNodes   *connlimit.Limiter
+	handshakes *sockets.Limiter
+	newNodes   *sockets.Limiter
 	members    sync.Map    // id of a member → source address where it was last seen
 	secret     *JoinSecret // nil: protoForm is not spoken
 	peers      *peers      // nil: the members' protocols are not spoken
@@ -206,8 +204,8 @@ type acceptor struct {
 // newAcceptor returns an acceptor without its TLS configuration.
 func newAcceptor(l net.Listener, secret *JoinSecret, refused func(string), log *slog.Logger, protocols ...string) *acceptor {
 	a := &acceptor{listener: l, log: log, by: map[string]*connQueue{}, secret: secret, refused: refused,
-		handshakes: connlimit.New(maxHandshakes),
-		newNodes:   connlimit.New(maxNewNodes),
+		handshakes: sockets.NewLimiter(maxHandshakes),
+		newNodes:   sockets.NewLimiter(maxNewNodes),
 	}
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	for _, proto := range protocols {
@@ -234,7 +232,7 @@ func newMemberAcceptor(cfg *Config, peers *peers) *acceptor {
 			return nil
 		}
 		if name, found := peers.otherCluster(cs.PeerCertificates, err); found {
-			return &unreachable.OtherClusterError{Cluster: name}
+			return &OtherClusterError{Cluster: name}
 		}
 		return err
 	}
@@ -283,7 +281,7 @@ func (a *acceptor) accept() {
 	}
 }
 
-func sourceOf(c net.Conn) string { return connlimit.Source(c.RemoteAddr().String()) }
+func sourceOf(c net.Conn) string { return sockets.Source(c.RemoteAddr().String()) }
 
 // seen records a member's source address, on a connection in either direction.
 func (a *acceptor) seen(id string, conn net.Conn) { a.members.Store(id, sourceOf(conn)) }
@@ -303,7 +301,7 @@ func (a *acceptor) handshake(conn net.Conn) {
 	secure := tls.Server(conn, a.config)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		a.log.Debug("cluster port: connection refused", "from", conn.RemoteAddr().String(), "error", err)
-		if other, found := errors.AsType[*unreachable.OtherClusterError](err); found {
+		if other, found := errors.AsType[*OtherClusterError](err); found {
 			a.peers.met(OtherCluster{Name: other.Cluster, Incoming: true, Host: sourceOf(conn)})
 		}
 		if errors.Is(err, errForged) && a.forged.Due(logthrottle.Others) {
@@ -328,7 +326,7 @@ func (a *acceptor) handshake(conn net.Conn) {
 		}
 	}
 	if accepted == nil {
-		accepted = &connlimit.Conn{Conn: secure, Place: a.newNodes.Enter(sourceOf(conn), func() { _ = conn.Close() })}
+		accepted = &sockets.LimitedConn{Conn: secure, Place: a.newNodes.Enter(sourceOf(conn), func() { _ = conn.Close() })}
 	}
 	if proto == protoForm && !a.proven(ctx, secure) {
 		_ = accepted.Close()

@@ -17,7 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"jeton/internal/system/connlimit"
+	"jeton/internal/system/sockets"
 )
 
 // The members' questions to each other are HTTP/1.1 requests over the cluster port's
@@ -72,7 +72,7 @@ func serve(queue *connQueue, lim limits, handlers map[string]Handler, log *slog.
 				return
 			}
 			defer s.answering.Done()
-			if conn, limited := r.Context().Value(connKey{}).(*connlimit.Conn); limited {
+			if conn, limited := r.Context().Value(connKey{}).(*sockets.LimitedConn); limited {
 				held, _ := conn.Hold() // a new node may wait for as long as a lease
 				defer held.Release()
 			}

@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/internal/raftkey"
 	"jeton/internal/integrity"
 )
 
@@ -79,7 +78,7 @@ func checkValue(key, stored []byte, required bool) ([]byte, error) {
 	switch {
 	case bytes.Equal(withChecksum(key, bytes.Clone(value)), stored):
 		return bytes.Clone(value), nil
-	case required || (string(key) != raftkey.VoteCandidate && len(stored) != 8):
+	case required || (string(key) != KeyVoteCandidate && len(stored) != 8):
 		return nil, fmt.Errorf("the term or the vote: %w", integrity.ErrChecksum)
 	}
 	return bytes.Clone(stored), nil

@@ -8,9 +8,8 @@ import (
 
 	bbolterrors "go.etcd.io/bbolt/errors"
 
-	"jeton/cluster/raftstore/internal/boltfile"
 	"jeton/internal/integrity"
-	"jeton/internal/system/fsync"
+	"jeton/internal/system/machine"
 )
 
 // Raft takes an error to mean that a write had no effect. But bbolt writes its meta page before its last sync, so
@@ -37,7 +36,7 @@ func (l *checkedLog) write(transaction func() error) error {
 	}
 	return l.use(func() error {
 		// bbolt would fall back to the older meta page, and then overwrite the evidence.
-		meta, err := boltfile.ReadMeta(l.file)
+		meta, err := readBoltMeta(l.file)
 		if failedRead(err) { // the disk may recover, as after a write that fails
 			return err
 		}
@@ -66,9 +65,9 @@ func (l *checkedLog) write(transaction func() error) error {
 // bbolt has synced everything but the meta page, and finishCommit writes that page until it is synced. A mere sync
 // would not do: after a failed sync, Linux takes the page for clean.
 func (l *checkedLog) finishCommit(failure error) error {
-	var meta boltfile.Meta
+	var meta boltMeta
 	err := l.insist(func() (err error) {
-		if meta, err = boltfile.ReadMeta(l.file); err != nil && !failedRead(err) {
+		if meta, err = readBoltMeta(l.file); err != nil && !failedRead(err) {
 			return l.fail(err)
 		}
 		return err
@@ -86,7 +85,7 @@ func (l *checkedLog) finishCommit(failure error) error {
 		if err := meta.Rewrite(l.file); err != nil {
 			return err
 		}
-		return fsync.File(l.file)
+		return machine.Sync(l.file)
 	})
 }
 

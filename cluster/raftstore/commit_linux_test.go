@@ -14,7 +14,6 @@ import (
 	"github.com/hashicorp/raft"
 	"golang.org/x/sys/unix"
 
-	"jeton/cluster/internal/raftkey"
 	"jeton/internal/integrity"
 	"jeton/internal/testing/disktest"
 	"jeton/internal/testing/testkit"
@@ -85,7 +84,7 @@ func TestNoWriteFollowsAWriteThatWasGivenUp(t *testing.T) {
 		w.cancel()
 		testkit.WantError(t, <-w.result, errUnfinished.Error())
 		w.faults.Heal()
-		if err := w.Stable.SetUint64([]byte(raftkey.Term), 2); !errors.Is(err, errUnfinished) {
+		if err := w.Stable.SetUint64([]byte(KeyTerm), 2); !errors.Is(err, errUnfinished) {
 			t.Errorf("the next write ends with %v", err)
 		}
 	})

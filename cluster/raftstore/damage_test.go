@@ -14,7 +14,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/internal/raftkey"
 	"jeton/internal/integrity"
 	"jeton/internal/testing/testkit"
 )
@@ -77,8 +76,8 @@ func TestNoFlippedBitChangesTheLogOrTheVoteUnnoticed(t *testing.T) {
 	testkit.Long(t)
 	dir := t.TempDir()
 	s := openWithChecksums(t, dir)
-	must(t, s.Stable.SetUint64([]byte(raftkey.Term), 7))
-	must(t, s.Stable.Set([]byte(raftkey.VoteCandidate), []byte("node-1")))
+	must(t, s.Stable.SetUint64([]byte(KeyTerm), 7))
+	must(t, s.Stable.Set([]byte(KeyVoteCandidate), []byte("node-1")))
 	appendEach(t, s, 1, 14)
 	must(t, s.Close())
 	entries, values, _ := contentOf(t, dir)
@@ -195,14 +194,14 @@ func TestChecksumsAreAddedToWhatAStoreAlreadyHolds(t *testing.T) {
 			entries = append(entries, entryOf(index+1, 10))
 		}
 		must(t, s.Log.StoreLogs(entries))
-		must(t, s.Stable.Set([]byte(raftkey.VoteCandidate), []byte("node-1")))
+		must(t, s.Stable.Set([]byte(KeyVoteCandidate), []byte("node-1")))
 		must(t, s.AddChecksums())
 		must(t, s.Close())
 
 		s = openDisk(t, dir)
 		var entry raft.Log
 		must(t, s.Log.GetLog(200, &entry))
-		if candidate, _ := s.Stable.Get([]byte(raftkey.VoteCandidate)); string(candidate) != "node-1" || entry.Extensions != nil {
+		if candidate, _ := s.Stable.Get([]byte(KeyVoteCandidate)); string(candidate) != "node-1" || entry.Extensions != nil {
 			t.Errorf("a checksum has left the store, in %q or %q", candidate, entry.Extensions)
 		}
 		must(t, s.Close())

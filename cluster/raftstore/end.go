@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"jeton/internal/integrity"
-	"jeton/internal/system/fsync"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 )
 
 // endFile records how far the log and the snapshots reach. No checksum shows that the last entries are gone, and
@@ -71,7 +71,7 @@ func openEnd(path string, end position) (*endRecord, error) {
 		return nil, err
 	}
 	if _, err = file.WriteAt(text, 0); err == nil {
-		err = errors.Join(file.Truncate(int64(len(text))), fsync.File(file), localfile.SyncDir(filepath.Dir(path)))
+		err = errors.Join(file.Truncate(int64(len(text))), machine.Sync(file), localfile.SyncDir(filepath.Dir(path)))
 	}
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
@@ -115,7 +115,7 @@ func (e *endRecord) lower(index uint64) error {
 	if _, err := e.file.WriteAt(e.encode(), 0); err != nil {
 		return err
 	}
-	return fsync.File(e.file)
+	return machine.Sync(e.file)
 }
 
 func (e *endRecord) close() error {

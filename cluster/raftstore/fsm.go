@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/internal/rafterr"
 	"jeton/internal/system/longlock"
 )
 
@@ -105,7 +104,7 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 		// hashicorp/raft v1.7.3 takes the snapshot that ends last for the latest. It would then
 		// vote as if it lacked the entries of the one that it has received meanwhile.
 		if f.restores.Load() != restores {
-			return rafterr.ErrOvertaken
+			return errOvertaken
 		}
 		f.saved.Store(batched)
 		f.bytes.saved.Store(bytes)

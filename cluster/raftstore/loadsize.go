@@ -4,8 +4,6 @@ import (
 	"encoding/binary"
 	"os"
 	"path/filepath"
-
-	"jeton/cluster/raftstore/internal/boltfile"
 )
 
 // LoadSize returns the bytes that a start loads from the store in dir: the newest snapshot, and the log's entries after
@@ -21,8 +19,8 @@ func LoadSize(dir string) (snapshot, log int64) {
 		return snapshot, 0
 	}
 	defer func() { _ = file.Close() }()
-	meta, _ := boltfile.ReadMeta(file)
-	_ = boltfile.Walk(file, int64(meta.Size()), meta, map[string]boltfile.Visit{logsBucket: func(key, value []byte) bool {
+	meta, _ := readBoltMeta(file)
+	_ = walkBolt(file, int64(meta.Size()), meta, map[string]boltVisit{logsBucket: func(key, value []byte) bool {
 		replayed := len(key) == 8 && binary.BigEndian.Uint64(key) > covered
 		if replayed {
 			log += int64(len(value))

@@ -12,7 +12,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/internal/rafterr"
 	"jeton/internal/system/logthrottle"
 )
 
@@ -58,7 +57,7 @@ func (l *Logger) Log(level hclog.Level, msg string, args ...any) {
 			readable[i] = l.names(fmt.Sprint(arg))
 		}
 	}
-	if level < hclog.Error || l.quiet() || aboutPeers(args) || rafterr.PostponesSnapshot(fmt.Sprint(args...)) || aboutCatchingUp(msg, fmt.Sprint(args...)) {
+	if level < hclog.Error || l.quiet() || aboutPeers(args) || PostponesSnapshot(fmt.Sprint(args...)) || aboutCatchingUp(msg, fmt.Sprint(args...)) {
 		l.log.Log(context.Background(), min(levels[level], slog.LevelDebug), msg, readable...)
 		return
 	}

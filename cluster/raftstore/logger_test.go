@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/internal/rafterr"
 	"jeton/internal/system/logthrottle"
 )
 
@@ -34,7 +33,7 @@ func testOnlyErrorsAboutTheDisk(t *testing.T) {
 	l.Warn("heartbeat timeout reached, starting election")
 	l.Error("failed to heartbeat to", "peer", "id-1", "error", "connection refused")
 	l.Error("failed to make requestVote RPC", "target", raft.Server{ID: "id-1"}, "error", "connection refused")
-	l.Error("failed to take snapshot", "error", errors.New("failed to persist snapshot: "+rafterr.ErrOvertaken.Error()))
+	l.Error("failed to take snapshot", "error", errors.New("failed to persist snapshot: "+errOvertaken.Error()))
 	l.Error("failed to take snapshot", "error", raft.ErrNothingNewToSnapshot)
 	l.Error("failed to take snapshot", "error", errors.New("cannot take snapshot now, wait until the configuration entry at 7 has been applied (have applied 6)"))
 	l.Error("failed to get log", "index", 1, "error", raft.ErrLogNotFound)

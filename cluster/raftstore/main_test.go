@@ -3,12 +3,12 @@ package raftstore
 import (
 	"testing"
 
-	"jeton/internal/system/fsync"
+	"jeton/internal/system/machine"
 	"jeton/internal/testing/testkit"
 )
 
 func TestMain(m *testing.M) {
 	testkit.Tune()
-	fsync.TestSkips.Store(0) // syncs are a part of what this package tests
+	machine.TestSkipsSyncs.Store(0) // syncs are a part of what this package tests
 	m.Run()
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/internal/raftkey"
 	"jeton/internal/integrity"
 )
 
@@ -16,7 +15,7 @@ import (
 func promisesOf(log, snapshot position, value func(key string) []byte) integrity.Promises {
 	return integrity.Promises{
 		LastIndex: log.Index, LastTerm: log.Term,
-		Term: numberOf(value(raftkey.Term)), VoteTerm: numberOf(value(raftkey.VoteTerm)), Candidate: string(value(raftkey.VoteCandidate)),
+		Term: numberOf(value(KeyTerm)), VoteTerm: numberOf(value(KeyVoteTerm)), Candidate: string(value(KeyVoteCandidate)),
 	}.Merge(integrity.Promises{LastIndex: snapshot.Index, LastTerm: snapshot.Term})
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/raftstore/internal/boltfile"
 	"jeton/internal/integrity"
 )
 
@@ -33,8 +32,8 @@ const unlockedAttempts = 3
 // not prove damage, because a concurrent write may have removed the entry.
 func (l *checkedLog) readUnlocked(index uint64, entry *raft.Log) bool {
 	for range unlockedAttempts {
-		value, err := boltfile.Get(l.file, logsBucket, binary.BigEndian.AppendUint64(nil, index))
-		if errors.Is(err, boltfile.ErrChanged) {
+		value, err := getFromBolt(l.file, logsBucket, binary.BigEndian.AppendUint64(nil, index))
+		if errors.Is(err, errBoltChanged) {
 			continue
 		}
 		if err != nil || l.broken.Load() != nil {

@@ -11,8 +11,6 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
-
-	"jeton/cluster/raftstore/internal/boltfile"
 )
 
 func TestAnUnlockedReadReturnsNoDamagedEntry(t *testing.T) {
@@ -45,7 +43,7 @@ func TestALookupNoticesAConcurrentCommit(t *testing.T) {
 	s := openWithChecksums(t, t.TempDir())
 	appendEach(t, s, 1, 3)
 	file := interruptedFile{s.file.file, sync.OnceFunc(func() { must(t, s.Log.DeleteRange(3, 3)) })}
-	if value, err := boltfile.Get(file, logsBucket, binary.BigEndian.AppendUint64(nil, 3)); !errors.Is(err, boltfile.ErrChanged) {
+	if value, err := getFromBolt(file, logsBucket, binary.BigEndian.AppendUint64(nil, 3)); !errors.Is(err, errBoltChanged) {
 		t.Fatalf("the lookup returned %q, %v", value, err)
 	}
 }

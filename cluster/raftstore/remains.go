@@ -11,7 +11,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/internal/raftkey"
 	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
 )
@@ -124,7 +123,7 @@ func (h history) newStore(dir string, log *slog.Logger) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.Stable.SetUint64([]byte(raftkey.Term), h.end.Term); err != nil {
+	if err := s.Stable.SetUint64([]byte(KeyTerm), h.end.Term); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil

@@ -13,7 +13,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/raftstore/internal/boltfile"
 	"jeton/internal/integrity"
 )
 
@@ -89,13 +88,13 @@ func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
 	if s.uncached {
 		dropFromCache(file)
 	}
-	meta, metaErr := boltfile.ReadMeta(file)
+	meta, metaErr := readBoltMeta(file)
 	info, err := file.Stat() // afterwards, because the file of a running node grows
 	if err != nil {
 		return err
 	}
 	s.values, s.size = map[string][]byte{}, meta.Size()
-	treeErr := boltfile.Walk(file, info.Size(), meta, map[string]boltfile.Visit{
+	treeErr := walkBolt(file, info.Size(), meta, map[string]boltVisit{
 		"conf": func(key, stored []byte) bool {
 			value, problem := checkValue(key, stored, s.required)
 			s.values[string(key)], s.broken = value, cmp.Or(s.broken, problem)
@@ -120,9 +119,9 @@ func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
 }
 
 // keepEntriesOf passes the intact entries of a further tree to keep, and ignores that tree's damage.
-func (s *scan) keepEntriesOf(file *os.File, size int64, tree boltfile.Meta) {
+func (s *scan) keepEntriesOf(file *os.File, size int64, tree boltMeta) {
 	scratch := *s
-	_ = boltfile.Walk(file, size, tree, map[string]boltfile.Visit{logsBucket: func(key, value []byte) bool {
+	_ = walkBolt(file, size, tree, map[string]boltVisit{logsBucket: func(key, value []byte) bool {
 		scratch.readEntry(key, value)
 		return true
 	}})

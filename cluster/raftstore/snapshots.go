@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/internal/integrity"
-	"jeton/internal/system/fsync"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 )
 
 // syncedSnapshots also syncs the directory of each snapshot. FileSnapshotStore syncs the
@@ -54,7 +54,7 @@ func (s *syncedSink) Write(p []byte) (int, error) {
 	if err != nil {
 		return n, err
 	}
-	return n, errors.Join(fsync.File(file), file.Close())
+	return n, errors.Join(machine.Sync(file), file.Close())
 }
 
 // Close implements raft.SnapshotSink.

@@ -20,8 +20,8 @@ import (
 	bbolterrors "go.etcd.io/bbolt/errors"
 
 	"jeton/internal/integrity"
-	"jeton/internal/system/fsync"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 )
 
 // Store is what Raft must not lose.
@@ -265,11 +265,11 @@ const lockTimeout = 2 * time.Second
 func openLog(path string, size int) (bolt *raftboltdb.BoltStore, locked *os.File, err error) {
 	bolt, err = raftboltdb.New(raftboltdb.Options{
 		Path:   path,
-		NoSync: fsync.Skipped(),
+		NoSync: machine.SyncsSkipped(),
 		BoltOptions: &bbolt.Options{
 			Timeout:    lockTimeout,
 			OpenFile:   openInto(&locked),
-			NoGrowSync: fsync.Skipped(),
+			NoGrowSync: machine.SyncsSkipped(),
 			// bbolt would map only what the file has, and still reuse free pages that were cut off.
 			InitialMmapSize: size,
 			// A burst that is truncated later leaves a long freelist, and

@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"jeton/cluster/raftstore/internal/boltfile"
 	"jeton/internal/testing/disktest"
 	"jeton/internal/testing/testkit"
 )
@@ -110,7 +109,7 @@ func (w *failedWriteback) appendEntry(decide func(disktest.Op) unix.Errno) error
 			return decide(call.Op)
 		}
 		cached := []byte(testkit.ReadFile(t, path))
-		meta, err := boltfile.ReadMeta(bytes.NewReader(cached))
+		meta, err := readBoltMeta(bytes.NewReader(cached))
 		must(t, err)
 		if !bytes.Contains(cached, entryOf(appendedEntry, 0).Data) {
 			before = meta.Transaction

@@ -17,12 +17,12 @@ var copiedTypes = []struct{ file, names string }{
 	{"httpapi/response/response.go", "Members Member CA CACertificate CANode Restore DueTokens EnrolledTokens TokenNames Backup Counts RestoredRecords"},
 	{"httpapi/response/verification.go", "Verification VerifiedNode"},
 	{"httpapi/response/clock.go", "TimeConfirmation"},
-	{"internal/person/responses.go", "Profile=Person WhoAmI ProviderStatus"},
-	{"internal/remedy/responses.go", "LeftBehind LeftCredential Command=Remedy"},
-	{"internal/fleet/responses.go", "List=Fleet Instance Finding=FleetFinding ForgetResult"},
-	{"internal/filecompare/responses.go", "FileComparison FileEntry"},
-	{"security/token/finding.go", "Finding Kind=TokenKind"},
-	{"security/keyfile/key.go", "Request=ImportRequest Key=ImportKey Result=ImportResult Problem=ImportProblem"},
+	{"model/person/responses.go", "Profile=Person WhoAmI ProviderStatus"},
+	{"model/remedy/responses.go", "LeftBehind LeftCredential Command=Remedy"},
+	{"protect/fleet/responses.go", "List=Fleet Instance Finding=FleetFinding ForgetResult"},
+	{"auth/files/compare_responses.go", "FileComparison FileEntry"},
+	{"model/token/finding.go", "Finding Kind=TokenKind"},
+	{"model/keyfile/key.go", "Request=ImportRequest Key=ImportKey Result=ImportResult Problem=ImportProblem"},
 }
 
 func TestTheClientHasTheTypesOfTheServer(t *testing.T) {

@@ -6,7 +6,7 @@ package response
 import (
 	"time"
 
-	"jeton/internal/person"
+	"jeton/model/person"
 )
 
 // Members is the response of GET /_jeton/nodes.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/clustersettings"
 	"jeton/internal/system/machine"
-	"jeton/internal/text/levenshtein"
+	"jeton/internal/text/spelling"
+	"jeton/model/clustersettings"
 )
 
 func unknownSetting(name, origin string) error {
@@ -25,7 +25,7 @@ func unknownSetting(name, origin string) error {
 		return fmt.Errorf("setting [%s] in %s is one of Elasticsearch's that Jeton does not have: %s", withoutValue(name), origin, advice)
 	}
 	unknown := fmt.Sprintf("unknown setting [%s] in %s: ", strings.Trim(quoted(name), `"`), origin)
-	switch meant := levenshtein.Meant(name, append(namesLike(name), clustersettings.Names()...)); {
+	switch meant := spelling.Meant(name, append(namesLike(name), clustersettings.Names()...)); {
 	case meant == "" && strings.Contains(name, ".oidc"):
 		return fmt.Errorf("%sa provider's settings have the form [%s]; look them up in docs/access/providers.md", unknown, new(provider).setting("op.issuer"))
 	case meant == "":
@@ -80,9 +80,9 @@ func settingMeantBy(variable string) string {
 	}
 	candidates := slices.Sorted(maps.Keys(settings))
 	if !strings.Contains(words(variable), ".") { // so is a single word, such as JETON_KEY
-		return settings[levenshtein.Nearest(words(variable), candidates, 2)]
+		return settings[spelling.Nearest(words(variable), candidates, 2)]
 	}
-	return settings[levenshtein.Meant(words(variable), candidates)]
+	return settings[spelling.Meant(words(variable), candidates)]
 }
 
 // protectedVariable matches the groups of settings whose absence shows only after a loss or an incident.

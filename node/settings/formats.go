@@ -15,10 +15,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"jeton/auth/audit"
 	"jeton/fsm"
 	"jeton/internal/text/bytesize"
-	"jeton/security/audit"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // format says how a setting is written: parse stores the text in its field and reports whether

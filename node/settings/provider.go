@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/oidc"
+	"jeton/auth/oidc"
 	"jeton/internal/system/localfile"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // providerPrefix is followed by a name that the operator chooses, for which the table has anyProvider.

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"jeton/internal/oidc"
+	"jeton/auth/oidc"
 )
 
 // elasticsearchOnly has advice for the settings of Elasticsearch's OpenID Connect realm that Jeton lacks.

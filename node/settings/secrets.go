@@ -11,7 +11,7 @@ import (
 
 	"jeton/internal/system/localfile"
 	"jeton/internal/text/shell"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // isSecret reports whether the value of a setting must stay out of messages.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // Settings are a node's settings. The table has the name, the default and the format of each.

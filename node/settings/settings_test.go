@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 func TestDefaultsAreThoseOfTheContract(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	"jeton/client"
 	"jeton/internal/testing/testkit"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 const (

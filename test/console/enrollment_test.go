@@ -6,8 +6,8 @@ import (
 
 	"github.com/chromedp/chromedp"
 
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
 )
 
 func TestAMachineIsEnrolledInTheBrowserAndAppearsInTheFleet(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // queue is a kind of record that has only the plain pages.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"jeton/internal/headers"
+	"jeton/model/service"
 )
 
 // group has the cases that share a setup.
@@ -102,10 +102,10 @@ var basics = []group{{title: "Callers", cases: []entranceCase{
 	}},
 }}, {title: "Headers that replace the path or the method", cases: []entranceCase{
 	{"`X-Original-URL` or its like, at a public path", removed, at("401", atProtect).and(at("401 or "+removed, atTraefik)), func(_ *testing.T, d *deployment) string {
-		return each(headers.Path, func(name string) string { return d.fate("GET", "/healthz", name, "/admin") })
+		return each(service.PathHeaders, func(name string) string { return d.fate("GET", "/healthz", name, "/admin") })
 	}},
 	{"The same, where a rule's `paths` decide", removed, at("403", atProtect).and(at("403 or "+removed, atTraefik)), func(_ *testing.T, d *deployment) string {
-		return each(headers.Path, func(name string) string { return d.fate("GET", "/orders", name, "/admin", bearer(d.cron)...) })
+		return each(service.PathHeaders, func(name string) string { return d.fate("GET", "/orders", name, "/admin", bearer(d.cron)...) })
 	}},
 	{"Another spelling, such as `X_Original.URL`, at a public path", removed, at("401", atProtect, atCaddy, atTraefik).and(at(removed, atNewCaddy)), func(_ *testing.T, d *deployment) string {
 		return each([]string{"X_Original.URL", "x_rewrite-url", "Script.Name"}, func(name string) string { return d.fate("GET", "/healthz", name, "/admin") })
@@ -117,10 +117,10 @@ var basics = []group{{title: "Callers", cases: []entranceCase{
 		return d.fate("GET", "/orders", "Tenant_Id", "7", bearer(d.ci)...)
 	}},
 	{"`X-HTTP-Method-Override` or its like, if the rules admit both methods", arrives, at("403", atProtect), func(_ *testing.T, d *deployment) string {
-		return each(headers.Method, func(name string) string { return d.fate("POST", "/orders", name, "PATCH", bearer(d.cron)...) })
+		return each(service.MethodHeaders, func(name string) string { return d.fate("POST", "/orders", name, "PATCH", bearer(d.cron)...) })
 	}},
 	{"The same or `?_method=`, if they do not", "403", nil, func(_ *testing.T, d *deployment) string {
-		return each(append([]string{"_method"}, headers.Method...), func(name string) string {
+		return each(append([]string{"_method"}, service.MethodHeaders...), func(name string) string {
 			if name == "_method" {
 				return d.identity(d.ask("POST", "/orders?_method=DELETE", "", bearer(d.cron)...))
 			}

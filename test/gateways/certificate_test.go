@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	generator "jeton/internal/gateway"
+	generator "jeton/model/gateway"
 	"jeton/node/nodetest"
 )
 

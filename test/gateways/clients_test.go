@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	generator "jeton/internal/gateway"
 	"jeton/internal/testing/testkit"
+	generator "jeton/model/gateway"
 	"jeton/node/nodetest"
 )
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	generator "jeton/internal/gateway"
 	"jeton/internal/testing/testkit"
+	generator "jeton/model/gateway"
 )
 
 // startTogether runs one gateway with a configuration for each of the options.

@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"jeton/client"
-	generator "jeton/internal/gateway"
 	"jeton/internal/testing/testkit"
+	generator "jeton/model/gateway"
 )
 
 // The entrances, as the manual names them.

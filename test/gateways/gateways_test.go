@@ -12,8 +12,8 @@ import (
 	"sync"
 	"testing"
 
-	generator "jeton/internal/gateway"
 	"jeton/internal/testing/testkit"
+	generator "jeton/model/gateway"
 	"jeton/node/nodetest"
 )
 

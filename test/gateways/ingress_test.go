@@ -7,8 +7,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	generator "jeton/internal/gateway"
 	"jeton/internal/testing/testkit"
+	generator "jeton/model/gateway"
 )
 
 // The controller needs Kubernetes. What it copies from the two ConfigMaps into nginx's

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	generator "jeton/internal/gateway"
-	"jeton/internal/headers"
+	generator "jeton/model/gateway"
+	"jeton/model/service"
 )
 
 var preflight = []string{"Origin", "https://app.example", "Access-Control-Request-Method", "PUT"}
@@ -52,7 +52,7 @@ func TestAHeaderCannotReplaceAPathThatTheGatewayChecked(t *testing.T) {
 	eachProgram(t, func(t *testing.T, p program) {
 		public := s.start(t, p, generator.Options{Service: upstream, Public: []string{"/docs"}})
 		for what, g := range map[string]*gateway{"--public": public, "a shared host": s.start(t, p, shared).at("api.example")} {
-			for _, name := range append([]string{"SCRIPT_NAME", "X_Original-URL", "X.Rewrite.URL"}, headers.Path...) {
+			for _, name := range append([]string{"SCRIPT_NAME", "X_Original-URL", "X.Rewrite.URL"}, service.PathHeaders...) {
 				if got := fateOf(g.ask("GET", "/docs", "", bearer(s.ci, name, "/admin")...), name, "/admin"); got != removed {
 					t.Errorf("%s, %s: %s", what, name, got)
 				}

@@ -18,10 +18,10 @@ import (
 	"testing"
 	"time"
 
-	generator "jeton/internal/gateway"
 	"jeton/internal/overload"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
+	generator "jeton/model/gateway"
 	"jeton/node/nodetest"
 )
 

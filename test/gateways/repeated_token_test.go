@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	generator "jeton/internal/gateway"
-	"jeton/security/token"
+	generator "jeton/model/gateway"
+	"jeton/model/token"
 )
 
 func anAccessToken() string { return token.NewPair(time.Now()).Access.Reveal() }

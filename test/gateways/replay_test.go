@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	generator "jeton/internal/gateway"
-	"jeton/internal/headers"
 	"jeton/internal/testing/testkit"
 	"jeton/internal/text/wildcard"
+	generator "jeton/model/gateway"
+	"jeton/model/service"
 	"jeton/node/nodetest"
 )
 
@@ -127,7 +127,7 @@ func TestKubernetesGatewaysShowANodeTheHeadersThatMatter(t *testing.T) {
 		t.Fatal(err)
 	}
 	manual := testkit.ReadFile(t, "../../docs/protect/gateways-kubernetes.md")
-	needed := slices.Concat(headers.Path, headers.Method, []string{"SCRIPT_NAME", "X-API-Key", "X-Forwarded-For", "Origin", "Access-Control-Request-Method"})
+	needed := slices.Concat(service.PathHeaders, service.MethodHeaders, []string{"SCRIPT_NAME", "X-API-Key", "X-Forwarded-For", "Origin", "Access-Control-Request-Method"})
 	for key, text := range map[string]string{"allowedHeaders": routes.Text, "headersToExtAuth": manual, "includeRequestHeadersInCheck": manual} {
 		list := regexp.MustCompile(key + `:[^[]*\[([^]]*)`).FindStringSubmatch(text)[1]
 		patterns := strings.Fields(strings.ToLower(strings.ReplaceAll(list, ",", " ")))

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 
-	generator "jeton/internal/gateway"
+	generator "jeton/model/gateway"
 	"jeton/node/nodetest"
 )
 

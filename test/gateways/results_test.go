@@ -18,7 +18,7 @@ import (
 
 	"golang.org/x/net/websocket"
 
-	"jeton/internal/headers"
+	"jeton/model/service"
 	"jeton/node/nodetest"
 )
 
@@ -83,7 +83,7 @@ func fateOf(r response, name, value string) string {
 	}
 	spellings := []string{strings.NewReplacer("_", "-", ".", "-").Replace(name)}
 	for seen, values := range got {
-		if headers.Among(spellings, seen) && strings.Contains(strings.Join(values, ","), value) {
+		if service.HeaderAmong(spellings, seen) && strings.Contains(strings.Join(values, ","), value) {
 			return arrives
 		}
 	}

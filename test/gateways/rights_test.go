@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	generator "jeton/internal/gateway"
 	"jeton/internal/testing/testkit"
+	generator "jeton/model/gateway"
 )
 
 // documentedRights returns the map of docs/reference/gateways.md, and its lines for the two locations.

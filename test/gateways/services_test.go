@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	generator "jeton/internal/gateway"
 	"jeton/internal/testing/testkit"
+	generator "jeton/model/gateway"
 )
 
 const allowCI = `"allow":{"ci":{"accounts":["apps/ci"]}}`

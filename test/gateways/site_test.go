@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	generator "jeton/internal/gateway"
+	generator "jeton/model/gateway"
 	"jeton/node/nodetest"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	generator "jeton/internal/gateway"
 	"jeton/internal/testing/testkit"
+	generator "jeton/model/gateway"
 )
 
 // newLenientService answers 200 and the target to any request, also to what Go's server would refuse.

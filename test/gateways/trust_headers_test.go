@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	generator "jeton/internal/gateway"
 	"jeton/internal/testing/testissuer"
+	generator "jeton/model/gateway"
 )
 
 func TestOnlyJetonNamesTheTrustAndTheSubject(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	generator "jeton/internal/gateway"
 	"jeton/internal/testing/testissuer"
+	generator "jeton/model/gateway"
 )
 
 func TestAWorkloadPassesWithItsTrustAndSubject(t *testing.T) {

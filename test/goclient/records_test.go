@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"jeton/client"
-	"jeton/internal/resource"
+	"jeton/model/resource"
 	"jeton/node/nodetest"
 )
 

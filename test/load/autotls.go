@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // measureAutoTLS compares --tls auto with a team's own certificate. Both certificates have P-256 keys.

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/gateway"
 	"jeton/internal/testing/testissuer"
+	"jeton/model/gateway"
 )
 
 // idleConnections is what the manual advises for nginx in front of a busy service.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"jeton/internal/lending"
+	"jeton/protect/lending"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/lending"
-	"jeton/security/service"
+	"jeton/model/service"
+	"jeton/protect/lending"
 )
 
 // claimCalls returns how many calls of a caller a guard can report by a loan for the caller's basis.

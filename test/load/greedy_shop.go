@@ -15,9 +15,9 @@ import (
 
 	"jeton/fsm"
 	"jeton/httpapi/response"
-	"jeton/internal/lending"
-	"jeton/security/keyfile"
-	"jeton/security/service"
+	"jeton/model/keyfile"
+	"jeton/model/service"
+	"jeton/protect/lending"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 
 	jeton "jeton/client"
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // team sends requests to one node with one credential.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 const (

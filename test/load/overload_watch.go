@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 const (

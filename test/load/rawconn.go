@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// measureRawConn compares the program with one that was built without package rawconn, through nginx.
+// measureRawConn compares the program with one that was built without sockets.WrapRaw, through nginx.
 func measureRawConn(dir string) error {
 	b, err := startBench(dir)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"syscall"
 
-	"jeton/internal/gateway"
-	"jeton/security/service"
+	"jeton/model/gateway"
+	"jeton/model/service"
 )
 
 const (

@@ -24,7 +24,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
-	"jeton/internal/gateway"
+	"jeton/model/gateway"
 )
 
 // measureProxies compares `jeton guard` with other proxies before the same upstream.

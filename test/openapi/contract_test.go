@@ -16,7 +16,7 @@ import (
 	"github.com/getkin/kin-openapi/openapi3filter"
 	"github.com/getkin/kin-openapi/routers"
 
-	"jeton/internal/openapi"
+	"jeton/httpapi"
 )
 
 func TestTheDocumentIsValid(t *testing.T) {
@@ -66,7 +66,7 @@ func load(change func(schema map[string]any)) *openapi3.T {
 		}
 	}
 	var doc any
-	if err := json.Unmarshal(must(openapi.JSON()), &doc); err != nil {
+	if err := json.Unmarshal(must(httpapi.OpenAPIDocument()), &doc); err != nil {
 		panic(err)
 	}
 	walk(doc)

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // badges is a kind that has nothing but its struct and its row. Every test of this package has it.

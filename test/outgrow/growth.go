@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"jeton/security/keyfile"
+	"jeton/model/keyfile"
 )
 
 // A Growth returns a request that adds records to a namespace.

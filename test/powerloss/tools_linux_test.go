@@ -10,11 +10,10 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth/files"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
-	"jeton/security/token"
-	"jeton/security/tokenfile"
-	"jeton/security/userfile"
+	"jeton/model/token"
 	"jeton/test/powerloss"
 )
 
@@ -87,7 +86,7 @@ func entries(t testing.TB, dir string) map[string]string {
 // entriesOf are the entries of the files in a config directory, as text.
 func entriesOf(dir string) (map[string]string, error) {
 	found := map[string]string{}
-	tokens, wrongTokens, err := tokenfile.Read(dir + "/service_tokens")
+	tokens, wrongTokens, err := files.ReadTokens(dir + "/service_tokens")
 	if err != nil {
 		return nil, err
 	}
@@ -96,8 +95,8 @@ func entriesOf(dir string) (map[string]string, error) {
 		hash, _ := tokens.Lookup(name[:i], name[i+1:])
 		found["token "+name] = short(hash)
 	}
-	users, wrongUsers, err := userfile.Read(dir)
-	if err != nil && !errors.Is(err, userfile.ErrNoFile) {
+	users, wrongUsers, err := files.ReadUsers(dir)
+	if err != nil && !errors.Is(err, files.ErrNoUsersFile) {
 		return nil, err
 	}
 	if err == nil {
@@ -107,7 +106,7 @@ func entriesOf(dir string) (map[string]string, error) {
 		}
 	}
 	// The tools write two files, in the order that leaves a name without a user, and so without effect.
-	wrongUsers = slices.DeleteFunc(wrongUsers, func(e userfile.LineError) bool { return errors.Is(e, userfile.ErrUnknownName) })
+	wrongUsers = slices.DeleteFunc(wrongUsers, func(e files.UserLineError) bool { return errors.Is(e, files.ErrUnknownUserName) })
 	if len(wrongTokens)+len(wrongUsers) > 0 {
 		return nil, fmt.Errorf("lines that cannot be read: %v %v", wrongTokens, wrongUsers)
 	}

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/fleet"
 	"jeton/internal/testing/signintest"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
+	"jeton/protect/fleet"
 )
 
 // level12 is what a release has stored of feature levels 8 to 12. Enrollment strings, enrolled tokens and

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 const enrollment = "/_jeton/enrollment"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"jeton/internal/testing/signintest"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 const renewal = "/_jeton/renewal"

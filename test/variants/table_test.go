@@ -108,22 +108,22 @@ var variants = []variant{
 	}},
 	{"a restored state does not end a lease", "travels", []change{
 		{"cluster/lease.go", "index, epoch := ls.cfg.Machine.Position()\n\tif", "index, epoch := p.answer.Index, p.epoch\n if"},
-		{"internal/freshness/decide.go", "p.Epoch != state.Epoch() || ", ""},
+		{"cluster/peer/freshness.go", "p.Epoch != state.Epoch() || ", ""},
 	}},
 	{"the look-up does not compare the epoch", "travels", []change{
-		{"internal/freshness/decide.go", "p.Epoch != state.Epoch() || ", ""},
+		{"cluster/peer/freshness.go", "p.Epoch != state.Epoch() || ", ""},
 	}},
 	{"the look-up comes before the test of the lease", "hashes", []change{
-		{"internal/freshness/decide.go", "yes, err = look(state)", ""},
-		{"internal/freshness/decide.go", "permit := from.Permit()\n\tstate := from.Current()", "state := from.Current()\n yes, err = look(state)\n permit := from.Permit()"},
+		{"cluster/peer/freshness.go", "yes, err = look(state)", ""},
+		{"cluster/peer/freshness.go", "permit := from.Permit()\n\tstate := from.Current()", "state := from.Current()\n yes, err = look(state)\n permit := from.Permit()"},
 	}},
 	{"a miss under a lease is a no", "members", []change{
-		{"internal/freshness/decide.go", "return how, yes, err", "if err == nil && !yes {\n err = ErrMiss\n }\n return how, yes, err"},
+		{"cluster/peer/freshness.go", "return how, yes, err", "if err == nil && !yes {\n err = ErrMiss\n }\n return how, yes, err"},
 	}},
 	{"a wrong secret for a known name is a no at once", "deposed", []change{
 		{"cluster/sim_clients_test.go", "return kept == secret, nil",
 			`if kept != "" && kept != secret {
-				return false, freshness.ErrMiss
+				return false, peer.ErrMiss
 			}
 			return kept == secret, nil`},
 	}},
@@ -136,19 +136,19 @@ var variants = []variant{
 		{"cluster/barrier.go", "b.c.cfg.Guards.Recall(ctx) < index", "false"},
 	}},
 	{"a recall counts as confirmed once it is sent", "recalls", []change{
-		{"internal/lending/session.go", "length := until - arrived", "l.settle(s, s.sequence)\n length := until - arrived"},
+		{"protect/lending/session.go", "length := until - arrived", "l.settle(s, s.sequence)\n length := until - arrived"},
 	}},
 	{"a guard's lease is longer than its node's", "lenders", []change{
-		{"internal/lending/session.go", "min(l.cfg.Length, left)", "l.cfg.Length"},
+		{"protect/lending/session.go", "min(l.cfg.Length, left)", "l.cfg.Length"},
 	}},
 	{"a guard's lease begins when the response arrives", "recalls", []change{
 		{"client/guard_state.go", "s.renew(r, asked, now)", "s.renew(r, now, now)"},
 	}},
 	{"a restarted node forgets that it has lent", "lenders", []change{
-		{"internal/lending/lender.go", "if cfg.HasLent {", "if false {"},
+		{"protect/lending/lender.go", "if cfg.HasLent {", "if false {"},
 	}},
 	{"a node that stops does not wait for its guards", "lenders", []change{
-		{"internal/lending/recall.go", "if l.Recall(ctx); ctx.Err() != nil {", "if ctx.Err() != nil {"},
+		{"protect/lending/recall.go", "if l.Recall(ctx); ctx.Err() != nil {", "if ctx.Err() != nil {"},
 	}},
 	{"a removed node keeps its guards", "dismissals", []change{
 		{"cluster/lease.go", "ls.cfg.Guards.Dismiss()", ""},
@@ -164,10 +164,10 @@ var variants = []variant{
 			return g.state.admitByCheck(`},
 	}},
 	{"a yes is lent without a look at the swept state", "setbacks", []change{
-		{"internal/lending/lender.go", "s != nil && !holds(swept)", "s != nil && swept == *new(S)"},
+		{"protect/lending/lender.go", "s != nil && !holds(swept)", "s != nil && swept == *new(S)"},
 	}},
 	{"a sweep goes backwards", "setbacks", []change{
-		{"internal/lending/recall.go", "|| state.Index() < before.Index()", ""},
+		{"protect/lending/recall.go", "|| state.Index() < before.Index()", ""},
 	}},
 	{"an open request outlives the recall of its loan", "streams", []change{
 		{"client/guard_cache.go", "d.session = nil\n", ""},
@@ -194,15 +194,15 @@ var variants = []variant{
 			g.mu.Unlock()`},
 	}},
 	{"a restarted node does not warn about the guards that it had", "fallbacks", []change{
-		{"internal/outage/keeper.go", "type Keeper struct {", "type Keeper struct {\n registered sync.Map"},
-		{"internal/outage/guards.go", "k.sessions[key] = &session{id: id}", "k.sessions[key] = &session{id: id}\n k.registered.Store(key, true)"},
-		{"internal/outage/guards.go", "keys = append(keys, row.Key)",
+		{"protect/outage/keeper.go", "type Keeper struct {", "type Keeper struct {\n registered sync.Map"},
+		{"protect/outage/guards.go", "k.sessions[key] = &session{id: id}", "k.sessions[key] = &session{id: id}\n k.registered.Store(key, true)"},
+		{"protect/outage/guards.go", "keys = append(keys, row.Key)",
 			`if _, known := k.registered.Load(row.Key); known {
 				keys = append(keys, row.Key)
 			}`},
 	}},
 	{"a node gives a strict service the outage time of another", "minorities", []change{
-		{"internal/outage/keeper.go", "row, chosen := state.Outages().Service(service)",
+		{"protect/outage/keeper.go", "row, chosen := state.Outages().Service(service)",
 			`row, chosen := state.Outages().Service(service)
 			for other := range state.Outages().Services() {
 				if !chosen {
@@ -218,10 +218,10 @@ var variants = []variant{
 		{"client/guard_session.go", "g.floor.Store(r.Revocation)", ""},
 	}},
 	{"a node that does not answer causes no warning", "minorities", []change{
-		{"internal/outage/pending.go", "answered || node.Stopped", "answered || true"},
+		{"protect/outage/pending.go", "answered || node.Stopped", "answered || true"},
 	}},
 	{"a lower outage time counts before every node has it", "lowerings", []change{
-		{"internal/outage/pending.go", "max(service.Outage, service.Earlier)", "service.Outage"},
+		{"protect/outage/pending.go", "max(service.Outage, service.Earlier)", "service.Outage"},
 	}},
 	{"a guard does not migrate its callers to the next node", "blackouts", []change{
 		{"client/guard_migrate.go", "!d.Pinned {", "false {"},

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/oauth2/google/externalaccount"
 
 	"jeton/internal/testing/testissuer"
-	"jeton/security/trust"
+	"jeton/model/trust"
 )
 
 // Each client asks for the scope read, in every form that it can send.

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"jeton/internal/testing/testissuer"
-	"jeton/security/trust"
+	"jeton/model/trust"
 )
 
 // assertion configures Go's client to send the JWT as a client assertion.

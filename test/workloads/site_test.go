@@ -11,8 +11,8 @@ import (
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
+	"jeton/model/trust"
 	"jeton/node/nodetest"
-	"jeton/security/trust"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 	"github.com/zricethezav/gitleaks/v8/report"
 
 	"jeton/cluster/peer"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 func TestTheRulesFindEveryKindOfTokenInEveryKindOfFile(t *testing.T) {

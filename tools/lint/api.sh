@@ -7,6 +7,17 @@ apidiff=$("$go" -C tools/lint tool -n apidiff)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
+# A type such as token.Secret may move to a different directory, because the manual's programs do not import
+# its package. The names of the package and of the type must stay.
+without_moves() {
+	awk '{
+		change = $0
+		gsub(/jeton\/([a-z]+\/)+/, "", change)
+		if (sub(/^[^:]*: changed from /, "", change) && split(change, types, " to ") == 2 && types[1] == types[2]) next
+		print
+	}'
+}
+
 # Go's build cache knows a package by its directory, so a release that stays in one place is compiled once.
 released=${XDG_CACHE_HOME:-$HOME/.cache}/jeton/sources/$(git rev-parse --verify "$since^{commit}")
 if [ ! -d "$released" ]; then
@@ -21,7 +32,7 @@ for directory in . client; do
 	module=$("$go" -C "$directory" list -m)
 	(cd "$released/$directory" && "$apidiff" -m -w "$work/released.api" "$module")
 	(cd "$directory" && "$apidiff" -m -incompatible "$work/released.api" "$module") >"$work/changes" 2>"$work/log" || { cat "$work/log"; exit 1; }
-	sed "s|^|$module |" "$work/changes" >>"$work/report"
+	without_moves <"$work/changes" | sed "s|^|$module |" >>"$work/report"
 done
 
 # The packages below client/ are exported only for the server.

@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/internal/raftkey"
 	"jeton/cluster/raftstore"
 )
 
@@ -19,7 +18,7 @@ func TestABootstrapThatHasStoredOnlyItsTermCanBeRepeated(t *testing.T) {
 		_, transport := raft.NewInmemTransport("self")
 		store, err := raftstore.Open(dir, hclog.NewNullLogger())
 		must(t, err)
-		must(t, store.Stable.SetUint64([]byte(raftkey.Term), 1))
+		must(t, store.Stable.SetUint64([]byte(raftstore.KeyTerm), 1))
 		must(t, errors.Join(Bootstrap(conf, store, transport), Bootstrap(conf, store, transport), store.Close()))
 
 		n := openNode(t, dir)

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/client/sleep"
-	"jeton/cluster/internal/raftkey"
+	"jeton/cluster/raftstore"
 )
 
 // retryLog is a raft.LogStore that repeats two kinds of writes until they succeed. Meanwhile the
@@ -72,7 +72,7 @@ func (s insistentTerm) SetUint64(key []byte, value uint64) error {
 	for {
 		err := s.StableStore.SetUint64(key, value)
 		switch {
-		case err == nil || string(key) != raftkey.Term:
+		case err == nil || string(key) != raftstore.KeyTerm:
 			return err
 		case s.ctx.Err() != nil:
 			runtime.Goexit()

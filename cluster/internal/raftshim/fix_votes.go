@@ -3,7 +3,7 @@ package raftshim
 import (
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/internal/raftkey"
+	"jeton/cluster/raftstore"
 )
 
 // orderedVotes is a raft.StableStore that writes a vote's candidate before its term.
@@ -18,7 +18,7 @@ type orderedVotes struct {
 
 // SetUint64 implements raft.StableStore.
 func (s *orderedVotes) SetUint64(key []byte, value uint64) error {
-	if string(key) == raftkey.VoteTerm {
+	if string(key) == raftstore.KeyVoteTerm {
 		s.term = value
 		return nil
 	}
@@ -27,8 +27,8 @@ func (s *orderedVotes) SetUint64(key []byte, value uint64) error {
 
 // Set implements raft.StableStore.
 func (s *orderedVotes) Set(key, value []byte) error {
-	if err := s.StableStore.Set(key, value); err != nil || string(key) != raftkey.VoteCandidate {
+	if err := s.StableStore.Set(key, value); err != nil || string(key) != raftstore.KeyVoteCandidate {
 		return err
 	}
-	return s.StableStore.SetUint64([]byte(raftkey.VoteTerm), s.term)
+	return s.StableStore.SetUint64([]byte(raftstore.KeyVoteTerm), s.term)
 }

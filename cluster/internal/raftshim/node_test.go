@@ -17,7 +17,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"jeton/cluster/internal/raftkey"
 	"jeton/cluster/raftstore"
 	"jeton/internal/integrity"
 	"jeton/internal/testing/rafttest"
@@ -68,7 +67,7 @@ func newNode(t *testing.T, voters ...string) *testNode {
 	store, err := raftstore.Open(dir, hclog.NewNullLogger())
 	must(t, err)
 	first := &raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(rafttest.Voters(voters...))}
-	must(t, errors.Join(store.Stable.SetUint64([]byte(raftkey.Term), 1), store.Log.StoreLog(first), store.Close()))
+	must(t, errors.Join(store.Stable.SetUint64([]byte(raftstore.KeyTerm), 1), store.Log.StoreLog(first), store.Close()))
 	return openNode(t, dir)
 }
 

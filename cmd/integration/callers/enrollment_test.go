@@ -21,7 +21,7 @@ import (
 	"jeton/internal/system/machine"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 func TestAMachineMakesItsSecretAndItsLifetimeBeginsThen(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 func previousOf(path string) string { return filepath.Join(filepath.Dir(path), ".token.previous") }

@@ -16,8 +16,8 @@ import (
 	"jeton/internal/testing/guardtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
 )
 
 // lifetime leaves a story fifteen seconds between a value's being due and its expiry.

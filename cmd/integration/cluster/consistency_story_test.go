@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/files"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
-	"jeton/security/userfile"
 )
 
 // wantRead checks how a node has verified a valid credential.
@@ -245,8 +245,8 @@ func TestWithoutALeaseANodeStillDecidesFromItsFiles(t *testing.T) {
 		n := c.Follower()
 		story.Must(t, n, http.MethodPut, "/_security/role/watcher", `{"cluster":["monitor"]}`)
 		story.Must(t, n, http.MethodPut, "/_security/user/joe", `{"password":"joes-password","roles":["watcher"]}`)
-		story.Edited(t)(userfile.Add(filepath.Join(n.Dir, "config"), "jane", story.QuickHash(t, "janes-password"), []string{"superuser"}))
-		story.Edited(t)(userfile.Add(filepath.Join(n.Dir, "config"), "jim", story.QuickHash(t, "jims-password"), []string{"watcher"}))
+		story.Edited(t)(files.AddUser(filepath.Join(n.Dir, "config"), "jane", story.QuickHash(t, "janes-password"), []string{"superuser"}))
+		story.Edited(t)(files.AddUser(filepath.Join(n.Dir, "config"), "jim", story.QuickHash(t, "jims-password"), []string{"watcher"}))
 		jane, jim, joe := story.As("jane", "janes-password"), story.As("jim", "jims-password"), story.As("joe", "joes-password")
 		story.Answers(t, c, n, http.StatusOK, "/_cluster/health", jane)
 		story.Answers(t, c, n, http.StatusOK, "/_cluster/health", jim)

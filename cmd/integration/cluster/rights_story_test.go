@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth/files"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
-	"jeton/security/userfile"
 )
 
 // accessByRunningAs returns an access token for the user. The user NAME-runner created it through
@@ -71,7 +71,7 @@ func TestAnAccessTokenEndsWithTheFileUserItWasMadeFrom(t *testing.T) {
 		hash := story.QuickHash(t, "kims-password")
 		config := func(n *nodetest.Node) string { return filepath.Join(n.Dir, "config") }
 		for _, n := range c.Nodes[:2] {
-			story.Edited(t)(userfile.Add(config(n), "kim", hash, []string{"superuser"}))
+			story.Edited(t)(files.AddUser(config(n), "kim", hash, []string{"superuser"}))
 			story.Answers(t, c, n, http.StatusOK, story.WhoAmI, story.As("kim", "kims-password"))
 		}
 		p := story.PairOf(t, story.Must(t, c.Nodes[0], http.MethodPost, story.OAuth, story.PasswordGrant("kim", "kims-password")))
@@ -79,10 +79,10 @@ func TestAnAccessTokenEndsWithTheFileUserItWasMadeFrom(t *testing.T) {
 		for i, want := range []int{http.StatusOK, http.StatusOK, http.StatusUnauthorized} {
 			story.WantStatus(t, want, c.Nodes[i].Do(http.MethodGet, story.WhoAmI, "", access), "the token at "+c.Nodes[i].Name)
 		}
-		story.Edited(t)(userfile.Delete(config(c.Nodes[0]), "kim"))
+		story.Edited(t)(files.DeleteUser(config(c.Nodes[0]), "kim"))
 		story.Answers(t, c, c.Nodes[0], http.StatusUnauthorized, story.WhoAmI, access)
 		story.WantStatus(t, http.StatusBadRequest, c.Nodes[0].Do(http.MethodPost, story.OAuth, story.RefreshGrant(p.Refresh)), "a refresh")
-		story.Edited(t)(userfile.SetPassword(config(c.Nodes[1]), "kim", story.QuickHash(t, "another-password")))
+		story.Edited(t)(files.SetPassword(config(c.Nodes[1]), "kim", story.QuickHash(t, "another-password")))
 		story.Answers(t, c, c.Nodes[1], http.StatusUnauthorized, story.WhoAmI, access)
 	})
 }

@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/files"
 	"jeton/cluster"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
-	"jeton/security/userfile"
 )
 
 // names returns the keys of an object in an answer.
@@ -144,7 +144,7 @@ func TestWithoutALeaderNothingIsWrittenAndFileTokensStillWork(t *testing.T) {
 		c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{"auth.timeout=300ms"}})
 		last := c.Nodes[2]
 		index, onFile := story.Create(t, last, "indexed"), story.FileToken(t, c, last)
-		story.Edited(t)(userfile.Add(filepath.Join(last.Dir, "config"), "jane", story.QuickHash(t, "janes-password"), []string{"superuser"}))
+		story.Edited(t)(files.AddUser(filepath.Join(last.Dir, "config"), "jane", story.QuickHash(t, "janes-password"), []string{"superuser"}))
 		story.Answers(t, c, last, http.StatusOK, story.WhoAmI, story.As("jane", "janes-password"))
 		c.Nodes[0].Stop()
 		c.Nodes[1].Stop()

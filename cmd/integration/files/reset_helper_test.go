@@ -7,17 +7,17 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth/files"
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
-	"jeton/security/userfile"
 )
 
 // makeUnwritable puts a directory in the place of the users file, which stops root as well.
 func makeUnwritable(t *testing.T, configDir string) {
 	t.Helper()
-	if err := os.Mkdir(filepath.Join(configDir, userfile.UsersFile), 0o700); err != nil {
+	if err := os.Mkdir(filepath.Join(configDir, files.UsersFile), 0o700); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -34,7 +34,7 @@ func TestPermissionToWriteTheDataDirectoryIsEnoughToResetPasswords(t *testing.T)
 			t.Fatalf("exit code %d: %s", o.Code, o.Stderr)
 		}
 		expectLogin(t, n, "elastic", strings.TrimSpace(o.Stdout), http.StatusOK)
-		if _, err := os.Stat(filepath.Join(data, userfile.RecoveryFile)); err == nil {
+		if _, err := os.Stat(filepath.Join(data, files.RecoveryFile)); err == nil {
 			t.Error("the helper was left in the data directory")
 		}
 		expectNoHelper(t, story.ConfigOf(n, ""))

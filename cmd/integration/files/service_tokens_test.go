@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth/files"
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
-	"jeton/security/token"
-	"jeton/security/tokenfile"
+	"jeton/model/token"
 )
 
 const knownAccounts = "elastic/auto-ops,elastic/fleet-server,elastic/fleet-server-remote,elastic/kibana"
@@ -41,7 +41,7 @@ func TestAFileTokenIsCreatedListedAndDeleted(t *testing.T) {
 		t.Fatalf("%+v", created)
 	}
 	bearer, ok := token.ParseBearer(match[1])
-	tokens, wrong, err := tokenfile.Read(f.file())
+	tokens, wrong, err := files.ReadTokens(f.file())
 	if err != nil || len(wrong) > 0 || !ok {
 		t.Fatal(ok, wrong, err)
 	}

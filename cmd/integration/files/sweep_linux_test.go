@@ -20,7 +20,7 @@ import (
 	"jeton/internal/testing/disktest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 const (

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth/files"
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
-	"jeton/security/token"
-	"jeton/security/userfile"
+	"jeton/model/token"
 )
 
 const spaced = " pass word " // with its spaces
@@ -79,7 +79,7 @@ func TestFilesMayBeginWithAByteOrderMark(t *testing.T) {
 	u.run("passwd", "jane", "-p", "another-password").Expect(t, exit.OK, "", "")
 	u.expectPassword("jane", "another-password")
 	u.run("userdel", "jane").Expect(t, exit.OK, "", "")
-	if users, wrong, err := userfile.Read(u.dir); err != nil || wrong != nil || strings.Join(users.Names(), " ") != "joe" {
+	if users, wrong, err := files.ReadUsers(u.dir); err != nil || wrong != nil || strings.Join(users.Names(), " ") != "joe" {
 		t.Errorf("%v %v %v", users.Names(), wrong, err)
 	}
 	commandtest.Jeton(t, nil, "", "service-tokens", "list", "--config", u.dir).Expect(t, exit.OK, "elastic/kibana/first\n", "")

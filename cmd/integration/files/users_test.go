@@ -12,14 +12,14 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/files"
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
-	"jeton/security/userfile"
 )
 
 // userTool is the users command with its own config directory and fast hashing.
@@ -53,7 +53,7 @@ func (u userTool) write(file, text string) {
 
 func (u userTool) expectPassword(name, password string) {
 	u.Helper()
-	users, wrong, err := userfile.Read(u.dir)
+	users, wrong, err := files.ReadUsers(u.dir)
 	if err != nil || wrong != nil {
 		u.Fatal(wrong, err)
 	}

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"jeton/client"
-	"jeton/internal/lending"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/protect/lending"
 )
 
 func TestAGuardCannotFillTheAuditLogWithAddresses(t *testing.T) {

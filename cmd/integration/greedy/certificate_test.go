@@ -17,10 +17,10 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/lending"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
+	"jeton/protect/lending"
 )
 
 // A node signs this many certificates for one namespace.

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"jeton/internal/testing/story"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // enrollsAndCopies uses up the budget with enrolled tokens, and tries each string on a second machine too.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/fleet"
-	"jeton/internal/lending"
 	"jeton/internal/testing/story"
+	"jeton/protect/fleet"
+	"jeton/protect/lending"
 )
 
 func (p *player) largestReport(ports int) request {

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/lending"
 	"jeton/internal/testing/story"
+	"jeton/model/service"
 	"jeton/node/nodetest"
-	"jeton/security/service"
+	"jeton/protect/lending"
 )
 
 // as makes the player's requests with a token.

@@ -6,8 +6,8 @@ import (
 	"net/url"
 	"strings"
 
-	"jeton/security/keyfile"
-	"jeton/security/service"
+	"jeton/model/keyfile"
+	"jeton/model/service"
 )
 
 // The records here reach the limits of their kind, or that of a request's body. Each differs from all

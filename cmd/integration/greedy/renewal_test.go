@@ -5,8 +5,8 @@ import (
 
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
 )
 
 // renewsAndCopies renews a token in a full namespace, and then keeps trying as a second holder.

@@ -14,8 +14,8 @@ import (
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
+	"jeton/model/account"
 	"jeton/node/nodetest"
-	"jeton/security/account"
 )
 
 const (

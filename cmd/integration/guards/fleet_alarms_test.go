@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/finding"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/ops/finding"
 )
 
 // useTokenNearItsEnd uses a new token five minutes before it expires. Uses are recorded by the hour, so it waits for one to begin.

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"jeton/cmd/internal/commandtest"
-	"jeton/internal/finding"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/ops/finding"
 )
 
 // codes returns the severity, code and node of each finding, after checking that they do not depend on the node's words.

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/finding"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/ops/finding"
 )
 
 func TestEveryViewShowsAFileThatIsInvalidOnEveryNode(t *testing.T) {

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/finding"
-	"jeton/internal/reason"
+	"jeton/internal/codes"
 	"jeton/internal/testing/testkit"
+	"jeton/ops/finding"
 )
 
 // These stories have a network in memory, so they can use fixed addresses.
@@ -81,7 +81,7 @@ var unreachableEstates = []brokenEstate{
 			e.entrance.Stop()
 			e.entrance = e.start(orders, "guard", orders, "--listen", "8000", "--upstream", "http://127.0.0.1:8080", "--admin-listen", "8001")
 			e.failThrough(e.entrance)
-			time.Sleep(reason.RecentTime)
+			time.Sleep(codes.RefusalRecentTime)
 			testkit.WantIn(e.T, e.finding("the guard of shop/orders"), "the connection is refused")
 			_, metrics := e.read(e.browser.Get("http://127.0.0.1:8001/metrics"))
 			testkit.WantIn(e.T, metrics, "jeton_guard_upstream_failing 1")
@@ -101,7 +101,7 @@ var unreachableEstates = []brokenEstate{
 		damage: func(e *estate) {
 			for i := range 21 {
 				if i == 20 {
-					time.Sleep(reason.RecentTime)
+					time.Sleep(codes.RefusalRecentTime)
 				}
 				e.call("/", 200)
 				e.enter("token revoke shop/web/app")

@@ -20,11 +20,11 @@ import (
 	"time"
 
 	"jeton/cmd/internal/commandtest"
-	"jeton/internal/finding"
-	"jeton/internal/reason"
+	"jeton/internal/codes"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
+	"jeton/ops/finding"
 )
 
 const orders = "shop/orders"
@@ -180,7 +180,7 @@ func breakAndRepair(t *testing.T, estates []brokenEstate) {
 				time.Sleep(absentAfter)
 				e.call("/orders/7", 200)
 				if broken.fades {
-					time.Sleep(reason.RecentTime)
+					time.Sleep(codes.RefusalRecentTime)
 				}
 				e.wantWell()
 			})
@@ -211,7 +211,7 @@ func TestAStandingRefusalFadesAndHidesNoNewRefusal(t *testing.T) {
 		e.call("/admin", 403)
 		testkit.WantIn(e.T, e.wantFirst(finding.Warning, noRule, finding.Refusing).Cause, "shop/web", "1 for this reason in the last 5 minutes", "GET /admin/…", "s ago")
 
-		time.Sleep(reason.RecentTime)
+		time.Sleep(codes.RefusalRecentTime)
 		e.wantWell()
 		testkit.WantIn(e.T, e.Status(), "note: service shop/orders refused calls of shop/web")
 		if strings.Contains(e.page("services?show=refusing"), orders+" ") {
@@ -230,7 +230,7 @@ func TestAStandingRefusalFadesAndHidesNoNewRefusal(t *testing.T) {
 			e.Errorf("a different team sees:\n%s", other)
 		}
 
-		time.Sleep(reason.RateMinutes * time.Minute)
+		time.Sleep(codes.RefusalRateMinutes * time.Minute)
 		if line := e.finding("GET /admin"); line == "" || strings.Contains(line, "for this reason") {
 			e.Errorf("without a refusal in five minutes, the finding is %q", line)
 		}
@@ -449,7 +449,7 @@ func inWords(list finding.List) finding.List {
 	list = slices.Clone(list)
 	for i, f := range list {
 		if subject, code, found := strings.Cut(f.Title, ": "); found {
-			list[i].Title = subject + ": " + reason.Phrase(code)
+			list[i].Title = subject + ": " + codes.ReasonPhrase(code)
 		}
 	}
 	return list

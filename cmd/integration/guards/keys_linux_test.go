@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"jeton/client"
-	"jeton/internal/headers"
 	"jeton/internal/testing/guardtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/model/service"
 	"jeton/node/nodetest"
 )
 
@@ -93,7 +93,7 @@ func TestAHeaderThatChangesThePathDoesNotReachTheServiceWhereAPathDecided(t *tes
 		"a-orders":{"accounts":["shop/web"],"paths":["/orders"]},"b-read":{"accounts":["shop/web"],"methods":["GET"]}}}`)
 		web := nodetest.Bearer(b.token)
 		b.local.learn(http.MethodGet, "/orders", web)
-		for _, header := range headers.Path {
+		for _, header := range service.PathHeaders {
 			for _, name := range spellings(header) {
 				elsewhere := spelled(name, "/elsewhere")
 				b.want(outcome{status: http.StatusOK, lacks: "elsewhere"}, "DELETE /healthz/admin", elsewhere)
@@ -120,7 +120,7 @@ func TestAMethodOverridePassesOnlyIfTheRulesAdmitBothMethods(t *testing.T) {
 		"drafts":{"accounts":["shop/web"],"paths":["/drafts"]}}}`)
 		web := nodetest.Bearer(b.token)
 		b.local.learn(http.MethodPost, "/", web)
-		for _, header := range headers.Method {
+		for _, header := range service.MethodHeaders {
 			for _, name := range spellings(header) {
 				b.wantEverywhere(http.StatusForbidden, "POST /", web, spelled(name, "DELETE"))
 				b.wantEverywhere(http.StatusForbidden, "POST /", web, spelled(name, "PUT", "delete"))

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/audit"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
-	"jeton/security/audit"
 )
 
 func TestAfterARestoreIntoANewClusterARevocationWarnsAboutTheGuardsOfTheLostOne(t *testing.T) {

@@ -23,9 +23,9 @@ import (
 	"jeton/internal/testing/guardtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/model/service"
 	"jeton/node"
 	"jeton/node/nodetest"
-	"jeton/security/service"
 )
 
 const guardedPath = "/_jeton/service/" + guardedName

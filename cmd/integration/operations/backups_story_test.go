@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"jeton/admin/backup"
 	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
+	"jeton/ops/backup"
 )
 
 // scheduled is a node that makes backups as fast as it can.

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth/files"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
-	"jeton/security/userfile"
 )
 
 func TestEveryNodeReportsItsMetrics(t *testing.T) {
@@ -94,7 +94,7 @@ func TestFileUsersGetMetricsWithoutALeader(t *testing.T) {
 		if err := os.WriteFile(story.ConfigOf(lonely, "roles.yml"), []byte("scrape:\n  cluster: [ monitor ]\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		story.Edited(t)(userfile.Add(filepath.Join(lonely.Dir, "config"), "scraper", story.QuickHash(t, "scrapers-password"), []string{"scrape"}))
+		story.Edited(t)(files.AddUser(filepath.Join(lonely.Dir, "config"), "scraper", story.QuickHash(t, "scrapers-password"), []string{"scrape"}))
 		scraper := story.As("scraper", "scrapers-password")
 		story.Answers(t, c, lonely, http.StatusOK, "/metrics", scraper)
 		c.Nodes[1].Stop()

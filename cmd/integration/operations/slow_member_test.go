@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/slowness"
+	"jeton/cluster/slowness"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 )

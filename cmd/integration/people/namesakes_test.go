@@ -5,19 +5,19 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth/files"
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
-	"jeton/security/userfile"
 )
 
 // addToFiles gives a node the file user kim and the file role ops.
 func addToFiles(t *testing.T, c *nodetest.Cluster, n *nodetest.Node) {
 	t.Helper()
 	testkit.WriteFile(t, story.ConfigOf(n, "roles.yml"), "ops:\n  cluster: [monitor]\n")
-	story.Edited(t)(userfile.Add(story.ConfigOf(n, ""), "kim", story.QuickHash(t, "the-file-password"), []string{"ops"}))
+	story.Edited(t)(files.AddUser(story.ConfigOf(n, ""), "kim", story.QuickHash(t, "the-file-password"), []string{"ops"}))
 	story.Answers(t, c, n, http.StatusOK, "/_cluster/health", story.As("kim", "the-file-password"))
 }
 

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"jeton/admin/backup"
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/programtest"
@@ -20,6 +19,7 @@ import (
 	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
+	"jeton/ops/backup"
 )
 
 const longPassphrase = "correct horse battery"

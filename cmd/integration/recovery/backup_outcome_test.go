@@ -12,12 +12,12 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/admin/backup"
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
+	"jeton/ops/backup"
 )
 
 func TestTheBackupOfANewerNodeIsSavedAndSentBack(t *testing.T) {

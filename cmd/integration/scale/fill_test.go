@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"jeton/internal/testing/testissuer"
+	"jeton/model/keyfile"
 	"jeton/node/nodetest"
-	"jeton/security/keyfile"
 )
 
 // size is what a cluster has besides the namespace shop.

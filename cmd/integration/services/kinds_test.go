@@ -15,9 +15,9 @@ import (
 	"jeton/cmd/internal/commandtest"
 	"jeton/fsm"
 	"jeton/httpapi/response"
-	"jeton/internal/resource"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/model/resource"
 	"jeton/node/nodetest"
 )
 

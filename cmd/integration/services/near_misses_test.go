@@ -8,8 +8,8 @@ import (
 
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
-	"jeton/internal/resource"
 	"jeton/internal/testing/testkit"
+	"jeton/model/resource"
 )
 
 // spoiled returns a value of the field that holds the mistake in each place where a value can be.

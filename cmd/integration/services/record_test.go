@@ -11,8 +11,8 @@ import (
 
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
-	"jeton/internal/resource"
 	"jeton/internal/testing/testkit"
+	"jeton/model/resource"
 )
 
 type door struct {

@@ -11,8 +11,8 @@ import (
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/testkit"
+	"jeton/model/service"
 	"jeton/node/nodetest"
-	"jeton/security/service"
 )
 
 func TestALiveServiceIsObservedAndThenProtected(t *testing.T) {

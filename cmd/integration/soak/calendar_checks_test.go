@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/lending"
 	"jeton/internal/testing/spec"
+	"jeton/protect/lending"
 )
 
 // try presents a credential everywhere, and compares each answer with the model's.

@@ -19,21 +19,19 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"jeton/admin"
+	"jeton/auth/files"
 	"jeton/fsm"
 	"jeton/httpapi"
-	"jeton/internal/lending"
-	"jeton/internal/person"
 	"jeton/internal/testing/servicetest"
 	"jeton/internal/testing/spec"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
+	"jeton/model/person"
+	"jeton/model/token"
 	"jeton/node/nodetest"
+	"jeton/ops"
+	"jeton/protect/lending"
 	"jeton/security"
-	"jeton/security/rolefile"
-	"jeton/security/token"
-	"jeton/security/tokenfile"
-	"jeton/security/userfile"
 )
 
 const day = 24 * time.Hour
@@ -130,9 +128,9 @@ func (c *calendar) start(w *servicetest.World) {
 	c.must(err)
 	config := security.Config{
 		Log: n.Log, Peers: n.Peers, State: n.State, PasswordHashing: hashing, AuthTimeout: time.Second, Now: c.now,
-		Files:     tokenfile.OpenOn(on, filepath.Join(c.config, "service_tokens"), quiet),
-		FileUsers: userfile.OpenOn(on, c.config, c.config, quiet),
-		FileRoles: rolefile.OpenOn(on, filepath.Join(c.config, "roles.yml"), quiet),
+		Files:     files.OpenTokens(on, filepath.Join(c.config, "service_tokens"), quiet),
+		FileUsers: files.OpenUsers(on, c.config, c.config, quiet),
+		FileRoles: files.OpenRoles(on, filepath.Join(c.config, "roles.yml"), quiet),
 		Tokens:    security.TokenService{Enabled: true, Timeout: c.scale.access, LoginLifetime: 8 * time.Hour},
 	}
 	lease := lending.Node{
@@ -141,8 +139,8 @@ func (c *calendar) start(w *servicetest.World) {
 	}
 	s, err := security.New(security.ServiceConfig{Config: config, Lending: lease})
 	c.must(err)
-	a := admin.New(admin.Config{Security: s, Peers: n.Peers, State: n.State, PasswordHashing: hashing, Now: c.now, Logger: quiet,
-		Stats: func() (none admin.NodeStats) { return none }, Certificates: func() (none admin.NodeCertificates) { return none }})
+	a := ops.New(ops.Config{Security: s, Peers: n.Peers, State: n.State, PasswordHashing: hashing, Now: c.now, Logger: quiet,
+		Stats: func() (none ops.NodeStats) { return none }, Certificates: func() (none ops.NodeCertificates) { return none }})
 	maps.Copy(n.Answers, s.Topics())
 	maps.Copy(n.Answers, a.Topics())
 	if c.must(w.CatchUp(n.State)); w.Entries() == 0 {

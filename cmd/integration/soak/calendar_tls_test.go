@@ -13,8 +13,8 @@ import (
 	"slices"
 
 	"jeton/fsm"
-	"jeton/internal/lending"
 	"jeton/internal/testing/spec"
+	"jeton/protect/lending"
 )
 
 // certified are the services for which the calendar requests certificates. The last service has the name of a

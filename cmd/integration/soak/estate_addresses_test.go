@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // replaceAllNodes replaces each node by a node at a new address. Enrolled machines must follow by themselves. For

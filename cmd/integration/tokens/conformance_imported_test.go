@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 var importedKeyEndings = map[string]ending{

@@ -12,14 +12,13 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth/files"
 	"jeton/internal/testing/guardtest"
 	"jeton/internal/testing/signintest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
-	"jeton/security/tokenfile"
-	"jeton/security/userfile"
 )
 
 // ending creates a credential under a unique name, and returns how to make it invalid.
@@ -151,19 +150,19 @@ var endings = map[string]map[string]ending{
 			b := token.Bearer{Namespace: "elastic", Service: "fleet-server", Name: s.name, Secret: token.NewSecret()}
 			h, hash := held{user: b.Account(), token: b.Encode(), inFile: true}, s.hash(b.Secret)
 			s.edit(h, http.StatusOK, func(n *nodetest.Node) ([]string, error) {
-				return tokenfile.Create(n.ServiceTokens(), b.Account(), b.Name, hash)
+				return files.CreateToken(n.ServiceTokens(), b.Account(), b.Name, hash)
 			})
 			return h, func() {
 				s.edit(h, http.StatusUnauthorized, func(n *nodetest.Node) ([]string, error) {
-					return tokenfile.Delete(n.ServiceTokens(), b.Account(), b.Name)
+					return files.DeleteToken(n.ServiceTokens(), b.Account(), b.Name)
 				})
 			}
 		},
 	},
 	"fileUserCredential": {
-		"deleted": onFileUser(func(s *stage, dir string) ([]string, error) { return userfile.Delete(dir, s.name) }),
+		"deleted": onFileUser(func(s *stage, dir string) ([]string, error) { return files.DeleteUser(dir, s.name) }),
 		"password changed": onFileUser(func(s *stage, dir string) ([]string, error) {
-			return userfile.SetPassword(dir, s.name, s.hash(token.NewSecret()))
+			return files.SetPassword(dir, s.name, s.hash(token.NewSecret()))
 		}),
 	},
 }
@@ -359,7 +358,7 @@ func onFileUser(end func(s *stage, dir string) ([]string, error)) ending {
 		hash := s.hash(token.SecretFrom(h.password))
 		dirOf := func(n *nodetest.Node) string { return filepath.Dir(n.ServiceTokens()) }
 		s.edit(h, http.StatusOK, func(n *nodetest.Node) ([]string, error) {
-			return userfile.Add(dirOf(n), h.user, hash, []string{"superuser"})
+			return files.AddUser(dirOf(n), h.user, hash, []string{"superuser"})
 		})
 		return h, func() {
 			s.edit(h, http.StatusUnauthorized, func(n *nodetest.Node) ([]string, error) { return end(s, dirOf(n)) })

@@ -10,8 +10,8 @@ import (
 	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
 )
 
 func TestTheAPIRefusesACapitalM(t *testing.T) {

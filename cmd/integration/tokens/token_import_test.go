@@ -8,13 +8,13 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth/files"
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
-	"jeton/security/tokenfile"
 )
 
 func TestOldKeysMoveInAndAreRotatedAway(t *testing.T) {
@@ -97,7 +97,7 @@ func TestALeakedValueIsEnoughToFindAndRevokeIt(t *testing.T) {
 		o.Jeton("token", "inspect", strings.TrimSpace(current)).Expect(t, exit.Usage, "", "--value-file")
 
 		b := token.Bearer{Namespace: "elastic", Service: "kibana", Name: "k", Secret: token.NewSecret()}
-		if _, err := tokenfile.Create(c.Nodes[1].ServiceTokens(), b.Account(), b.Name, token.HashFast(b.Secret)); err != nil {
+		if _, err := files.CreateToken(c.Nodes[1].ServiceTokens(), b.Account(), b.Name, token.HashFast(b.Secret)); err != nil {
 			t.Fatal(err)
 		}
 		c.Eventually("the other node's file token is found", func() error {

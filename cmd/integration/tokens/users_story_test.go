@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth/files"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
-	"jeton/security/userfile"
 )
 
 func TestAFileUserBelongsToItsNodeAlone(t *testing.T) {
@@ -21,7 +21,7 @@ func TestAFileUserBelongsToItsNodeAlone(t *testing.T) {
 		c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{story.QuickHashing}})
 		owner, config := c.Nodes[1], filepath.Join(c.Nodes[1].Dir, "config")
 		ok := story.Edited(t)
-		ok(userfile.Add(config, "jane", story.QuickHash(t, "first-password"), nil))
+		ok(files.AddUser(config, "jane", story.QuickHash(t, "first-password"), nil))
 		jane := story.As("jane", "first-password")
 		a := story.Answers(t, c, owner, http.StatusOK, story.WhoAmI, jane)
 		if !strings.Contains(a.Body, `"authentication_realm":{"name":"default_file","type":"file"}`) {
@@ -35,15 +35,15 @@ func TestAFileUserBelongsToItsNodeAlone(t *testing.T) {
 		story.WantStatus(t, http.StatusForbidden, owner.Do(http.MethodGet, "/_cluster/health", "", jane), "without a role")
 
 		// A change of only one of the two files counts, too.
-		ok(userfile.ChangeRoles(config, "jane", []string{"superuser"}, nil))
+		ok(files.ChangeUserRoles(config, "jane", []string{"superuser"}, nil))
 		story.Answers(t, c, owner, http.StatusOK, "/_cluster/health", jane)
-		ok(userfile.ChangeRoles(config, "jane", nil, []string{"superuser"}))
+		ok(files.ChangeUserRoles(config, "jane", nil, []string{"superuser"}))
 		story.Answers(t, c, owner, http.StatusForbidden, "/_cluster/health", jane)
-		ok(userfile.SetPassword(config, "jane", story.QuickHash(t, "second-password")))
+		ok(files.SetPassword(config, "jane", story.QuickHash(t, "second-password")))
 		story.Answers(t, c, owner, http.StatusUnauthorized, story.WhoAmI, jane)
 		jane = story.As("jane", "second-password")
 		story.Must(t, owner, http.MethodGet, story.WhoAmI, "", jane)
-		ok(userfile.Delete(config, "jane"))
+		ok(files.DeleteUser(config, "jane"))
 		story.Answers(t, c, owner, http.StatusUnauthorized, story.WhoAmI, jane)
 	})
 }
@@ -58,7 +58,7 @@ func TestTheFileRealmComesBeforeTheNativeOne(t *testing.T) {
 		owner := c.Nodes[0]
 		config := filepath.Join(owner.Dir, "config")
 		story.Must(t, owner, http.MethodPut, "/_security/user/jane", `{"password":"native-password","roles":[]}`)
-		story.Edited(t)(userfile.Add(config, "jane", story.QuickHash(t, "file-password"), nil))
+		story.Edited(t)(files.AddUser(config, "jane", story.QuickHash(t, "file-password"), nil))
 		if err := os.WriteFile(story.ConfigOf(owner, "roles.yml"), []byte("superuser: { cluster: [ none ] }\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +91,7 @@ func TestAChangedRoleFileAppliesToEveryHolderOfTheRole(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.StartWith(t, 2, nodetest.Options{Settings: []string{story.TokenServiceOn, story.QuickHashing}})
 		owner, other := c.Nodes[0], c.Nodes[1]
-		story.Edited(t)(userfile.Add(filepath.Join(owner.Dir, "config"), "jane", story.QuickHash(t, "janes-password"), []string{"watcher"}))
+		story.Edited(t)(files.AddUser(filepath.Join(owner.Dir, "config"), "jane", story.QuickHash(t, "janes-password"), []string{"watcher"}))
 		story.Must(t, other, http.MethodPut, "/_security/user/jim", `{"password":"jims-password","roles":["watcher"]}`)
 		story.Answers(t, c, owner, http.StatusOK, story.WhoAmI, story.As("jane", "janes-password"))
 		access := story.PairOf(t, story.Must(t, owner, http.MethodPost, story.OAuth, story.PasswordGrant("jim", "jims-password"))).Access

@@ -9,7 +9,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/internal/text/levenshtein"
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/spelling"
 )
@@ -17,14 +16,14 @@ import (
 // unknown reports a key that is not among the known ones. value may be nil.
 func (r *reader) unknown(key, value *yaml.Node, known []string) {
 	advice := "the keys here are " + strings.Join(known, ", ")
-	switch near := levenshtein.Nearest(key.Value, known, min(len(key.Value)/3+1, 3)); {
+	switch near := spelling.Nearest(key.Value, known, min(len(key.Value)/3+1, 3)); {
 	case slices.Contains([]string{"token", "tokens", "password", "secret"}, key.Value):
 		advice = "these files hold no secrets: add a trust, or run `jeton token create`"
 	case near != "":
 		advice = fmt.Sprintf("did you mean %q?", near)
 	case slices.Contains(known, "enabled") && strings.HasPrefix(strings.ToLower(key.Value), "disable"):
 		advice = "to disable it, write `enabled: false`"
-	case levenshtein.Negations(key.Value) > 0 || value != nil && denies.MatchString(value.Value):
+	case spelling.Negations(key.Value) > 0 || value != nil && denies.MatchString(value.Value):
 		advice = r.noNegations()
 	}
 	r.fail(key, "unknown key %s; %s", quote(key.Value), advice)
@@ -45,7 +44,7 @@ var listExamples = map[string]string{"accounts": "shop/web, billing/*", "methods
 
 // notAList reports a map, or a string with several values, in the place of a list.
 func (r *reader) notAList(name string, n *yaml.Node) {
-	negates := func(child *yaml.Node) bool { return levenshtein.Negations(child.Value) > 0 }
+	negates := func(child *yaml.Node) bool { return spelling.Negations(child.Value) > 0 }
 	if slices.ContainsFunc(n.Content, negates) {
 		r.fail(n, "%s must be a list; %s", name, r.noNegations())
 		return

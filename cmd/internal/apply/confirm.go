@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"jeton/client"
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // maxConfirmed is how many accounts, and how many services, a node judges separately.

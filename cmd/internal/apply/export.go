@@ -14,10 +14,10 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"jeton/client"
-	"jeton/internal/resource"
-	"jeton/internal/text/levenshtein"
 	"jeton/internal/text/safetext"
+	"jeton/internal/text/spelling"
 	"jeton/internal/text/yamltext"
+	"jeton/model/resource"
 )
 
 // Export returns a file that applies to the cluster without a change. With namespaces, it has
@@ -57,7 +57,7 @@ func Export(actual client.Configuration, namespaces []string, where string) ([]b
 		}
 		if !found[namespace] {
 			advice := "check its spelling, or if you meant an output file, put > before its name"
-			if near := levenshtein.Nearest(namespace, slices.Sorted(maps.Keys(found)), 2); near != "" {
+			if near := spelling.Nearest(namespace, slices.Sorted(maps.Keys(found)), 2); near != "" {
 				advice = "did you mean " + quote(near) + "?"
 			}
 			return nil, &wordedError{fmt.Sprintf("the namespace %s has no accounts %s; %s", quote(namespace), where, advice), client.ErrNotFound}

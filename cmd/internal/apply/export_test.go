@@ -8,7 +8,7 @@ import (
 
 	"jeton/client"
 	"jeton/internal/testing/testkit"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 func recordOf(kind Kind, name string, body any) client.Record {

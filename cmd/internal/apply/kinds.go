@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"jeton/client"
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // Kind is a kind of record: Role, Token, or the name of a row of resource.Kinds.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"jeton/client"
-	"jeton/internal/resource"
 	"jeton/internal/testing/testkit"
+	"jeton/model/resource"
 )
 
 // anySettings is the struct of the kinds that only these tests have.

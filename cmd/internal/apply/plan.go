@@ -10,9 +10,8 @@ import (
 	"strings"
 
 	"jeton/client"
-	"jeton/internal/resource"
-	"jeton/internal/servicelint"
-	"jeton/security/service"
+	"jeton/model/resource"
+	"jeton/model/service"
 )
 
 // Action is what a step does to its record.
@@ -76,7 +75,7 @@ func (p *Plan) warnAboutUnchanged(id ID, want wanted) {
 	if s.Mode == service.Observe {
 		p.warn(want.at, "%s is only observed, so it is not protected", id)
 	}
-	for _, warning := range slices.Concat(servicelint.Warnings(s), settingsWarnings(id.Kind, want.stored)) {
+	for _, warning := range slices.Concat(service.Warnings(s), settingsWarnings(id.Kind, want.stored)) {
 		p.warn(want.about(warning), "%s: %s", id, warning)
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 	"jeton/client"
 	"jeton/internal/text/safetext"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // clusterWith returns the records of a cluster to which the text was applied.

@@ -7,8 +7,8 @@ import (
 	"maps"
 
 	"jeton/client"
-	"jeton/internal/errcode"
-	"jeton/security/trust"
+	"jeton/internal/codes"
+	"jeton/model/trust"
 )
 
 // Cluster is the API of a cluster.
@@ -129,13 +129,13 @@ func (p *Plan) annotate(w *Wanted, checked map[ID]client.CheckedChange, o Option
 	for _, s := range p.Steps {
 		result, want := checked[s.ID], w.records[s.ID]
 		if !o.CompareOnly && result.Error == "" && result.Denied != "" {
-			result.Error, result.Code = result.Denied, string(errcode.Forbidden)
+			result.Error, result.Code = result.Denied, string(codes.Forbidden)
 		}
 		switch {
 		case result.Error != "" && s.Action == Delete:
-			problems = append(problems, Problem{At: w.records[ID{Account, s.account()}].at, Text: fmt.Sprintf("%s cannot be deleted: %s", s.ID, result.Error), Code: errcode.Code(result.Code)})
+			problems = append(problems, Problem{At: w.records[ID{Account, s.account()}].at, Text: fmt.Sprintf("%s cannot be deleted: %s", s.ID, result.Error), Code: codes.Code(result.Code)})
 		case result.Error != "":
-			problems = append(problems, Problem{At: want.about(result.Error), Text: fmt.Sprintf("%s: %s", s.ID, result.Error), Code: errcode.Code(result.Code)})
+			problems = append(problems, Problem{At: want.about(result.Error), Text: fmt.Sprintf("%s: %s", s.ID, result.Error), Code: codes.Code(result.Code)})
 		case s.Action == Delete && s.ID == ID{Account, p.caller} && !o.CompareOnly:
 			problems = append(problems, Problem{Text: fmt.Sprintf("--prune would delete %s, which you are signed in as: add it to the files", s.ID)})
 		}

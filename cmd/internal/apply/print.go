@@ -7,10 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/resource"
-	"jeton/internal/servicelint"
 	"jeton/internal/text/safetext"
-	"jeton/security/service"
+	"jeton/model/resource"
+	"jeton/model/service"
 )
 
 var signs = map[Action]string{Create: "+", Update: "~", Delete: "-"}
@@ -38,7 +37,7 @@ func (s Step) consequence() string {
 	switch settings := serviceOf(s.Kind, s.After); {
 	case settings.Mode == service.Observe:
 		return " (only observed: NOT PROTECTED)"
-	case servicelint.Unprotected(settings):
+	case service.Unprotected(settings):
 		return " (all paths are public: NOT PROTECTED)"
 	case s.Action == Create:
 		return ""

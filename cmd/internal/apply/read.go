@@ -11,11 +11,11 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/internal/errcode"
-	"jeton/internal/resource"
+	"jeton/auth/files"
+	"jeton/internal/codes"
 	"jeton/internal/system/localfile"
 	"jeton/internal/text/yamltext"
-	"jeton/security/rolefile"
+	"jeton/model/resource"
 )
 
 // Wanted is what the files say.
@@ -97,7 +97,7 @@ func (r *reader) fail(n *yaml.Node, format string, args ...any) {
 
 func (r *reader) failAt(line int, text string) { r.failWithCode(line, text, "") }
 
-func (r *reader) failWithCode(line int, text string, code errcode.Code) {
+func (r *reader) failWithCode(line int, text string, code codes.Code) {
 	if len(r.problems) >= maxProblems {
 		r.stop(0, "reading stopped here, because there are too many errors")
 	}
@@ -246,16 +246,16 @@ var roleKeys = map[string][]string{
 // role returns the role as the cluster stores it. It reports each field's error, where the
 // parser would stop at the first.
 func (r *reader) role(name, n *yaml.Node) json.RawMessage {
-	descriptor, wrong := rolefile.ParseRole(name, n)
+	descriptor, wrong := files.ParseRole(name, n)
 	if wrong == nil {
 		body, _ := json.Marshal(descriptor) // it was parsed from JSON
 		return body
 	}
 	before := len(r.problems)
-	if _, badName := rolefile.ParseRole(name, mapping()); badName == nil && n.Kind == yaml.MappingNode {
+	if _, badName := files.ParseRole(name, mapping()); badName == nil && n.Kind == yaml.MappingNode {
 		for key, value := range r.members("the value", n) {
 			part := &yaml.Node{Kind: yaml.MappingNode, Content: []*yaml.Node{key, value}}
-			if _, wrong := rolefile.ParseRole(&yaml.Node{Value: name.Value, Line: key.Line}, part); wrong != nil {
+			if _, wrong := files.ParseRole(&yaml.Node{Value: name.Value, Line: key.Line}, part); wrong != nil {
 				r.roleError(wrong, part)
 			}
 		}
@@ -266,15 +266,15 @@ func (r *reader) role(name, n *yaml.Node) json.RawMessage {
 	return nil
 }
 
-func (r *reader) roleError(e *rolefile.Error, n *yaml.Node) {
+func (r *reader) roleError(e *files.RoleError, n *yaml.Node) {
 	text := e.Err.Error()
 	line := lineAbout(text, n, e.Line)
-	if refused, ok := errors.AsType[*errcode.FieldError](e); ok && roleKeys[refused.Object] != nil {
+	if refused, ok := errors.AsType[*codes.FieldError](e); ok && roleKeys[refused.Object] != nil {
 		r.unknown(&yaml.Node{Value: refused.Field, Line: line}, nil, roleKeys[refused.Object])
-	} else if errors.Is(e, rolefile.ErrReserved) {
+	} else if errors.Is(e, files.ErrReservedRole) {
 		r.failAt(e.Line, "it is built in and cannot be changed: choose another name")
 	} else {
-		r.failWithCode(line, "it "+text, errcode.Of(e))
+		r.failWithCode(line, "it "+text, codes.Of(e))
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"jeton/internal/testing/testkit"
+	"jeton/model/trust"
 	"jeton/security"
-	"jeton/security/trust"
 )
 
 // filesOf names the texts a.yml, b.yml and so on.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"jeton/internal/errcode"
+	"jeton/internal/codes"
 	"jeton/internal/text/safetext"
 )
 
@@ -85,7 +85,7 @@ func (p Position) String() string {
 type Problem struct {
 	At   Position // zero if it is about something that the files do not have
 	Text string
-	Code errcode.Code // may be empty
+	Code codes.Code // may be empty
 }
 
 func (p Problem) String() string {

@@ -8,10 +8,10 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/internal/resource"
 	"jeton/internal/system/localfile"
 	"jeton/internal/text/timevalue"
 	"jeton/internal/text/yamltext"
+	"jeton/model/resource"
 )
 
 // members yields the keys and values of a map. A missing value is an empty map.

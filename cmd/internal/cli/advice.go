@@ -8,27 +8,27 @@ import (
 	"strings"
 
 	jetonclient "jeton/client"
-	"jeton/internal/errcode"
-	"jeton/internal/remedy"
+	"jeton/internal/codes"
+	"jeton/model/remedy"
 )
 
 // nextSteps has the advice that any command prints below an error with the code. The first match applies.
 var nextSteps = []struct {
-	code errcode.Code
+	code codes.Code
 	step string
 }{
-	{errcode.UndeletableUser, "to lock a built-in user out, use 'jeton user disable'"},
-	{errcode.ReservedUser, "for different roles, add a user with 'jeton user create'; to change the password, use 'jeton user password'"},
-	{errcode.ReservedRole, "make a role with a different name, as with 'jeton role create', and assign it in place of the built-in role"},
-	{errcode.ReservedMetadata, "such keys mark a built-in role, which cannot be changed; make your own role without them, as with 'jeton role create'"},
-	{errcode.TokenNamePattern, "this command takes one name, not a pattern; 'jeton token list' shows the names, and 'jeton account disable' locks out all tokens of an account"},
-	{errcode.SettingTooLow, "to restore the default, which turns an optional limit off, give no value, as in 'jeton settings set NAME='"},
-	{errcode.UnknownPrivilege, "the usual privileges are monitor, read_security, read_audit and manage_security; docs/reference/privileges.md describes them"},
-	{errcode.DuplicateURL, "or give this service a different URL; 'jeton service list' shows the URLs"},
-	{errcode.ReservedNamespace, "choose a different namespace, such as your team's name"},
-	{errcode.UnknownRoleField, "correct or remove that field; 'jeton role show superuser' prints an example with the usual fields"},
-	{errcode.TokensDisabled, "an administrator must set xpack.security.authc.token.enabled: true on every node; without TLS, it is false by default"},
-	{errcode.NotBackup, "give a file from 'jeton backup save'; a file from 'jeton export' is for 'jeton apply -f'"},
+	{codes.UndeletableUser, "to lock a built-in user out, use 'jeton user disable'"},
+	{codes.ReservedUser, "for different roles, add a user with 'jeton user create'; to change the password, use 'jeton user password'"},
+	{codes.ReservedRole, "make a role with a different name, as with 'jeton role create', and assign it in place of the built-in role"},
+	{codes.ReservedMetadata, "such keys mark a built-in role, which cannot be changed; make your own role without them, as with 'jeton role create'"},
+	{codes.TokenNamePattern, "this command takes one name, not a pattern; 'jeton token list' shows the names, and 'jeton account disable' locks out all tokens of an account"},
+	{codes.SettingTooLow, "to restore the default, which turns an optional limit off, give no value, as in 'jeton settings set NAME='"},
+	{codes.UnknownPrivilege, "the usual privileges are monitor, read_security, read_audit and manage_security; docs/reference/privileges.md describes them"},
+	{codes.DuplicateURL, "or give this service a different URL; 'jeton service list' shows the URLs"},
+	{codes.ReservedNamespace, "choose a different namespace, such as your team's name"},
+	{codes.UnknownRoleField, "correct or remove that field; 'jeton role show superuser' prints an example with the usual fields"},
+	{codes.TokensDisabled, "an administrator must set xpack.security.authc.token.enabled: true on every node; without TLS, it is false by default"},
+	{codes.NotBackup, "give a file from 'jeton backup save'; a file from 'jeton export' is for 'jeton apply -f'"},
 }
 
 // nextStep returns a line to append to an error's message, or "".
@@ -42,12 +42,12 @@ func nextStep(err error) string {
 }
 
 // HasCode reports whether a node or this command gave err the code.
-func HasCode(err error, code errcode.Code) bool {
+func HasCode(err error, code codes.Code) bool {
 	refused, responded := errors.AsType[*jetonclient.Error](err)
-	return responded && errcode.Code(refused.Code) == code || errors.Is(err, code)
+	return responded && codes.Code(refused.Code) == code || errors.Is(err, code)
 }
 
-// LeftoverAdvice follows an error with the code errcode.LeftoverTokens.
+// LeftoverAdvice follows an error with the code codes.LeftoverTokens.
 func (c *Client) LeftoverAdvice(account string) string {
 	finish := remedy.FinishDeletion(account)
 	return "to finish the deletion of the earlier account, run: " + c.Command(finish.Command, finish.Flags, finish.Operands...)
@@ -61,9 +61,9 @@ const UpgradeAdvice = "if the node runs an earlier release than this command, up
 func (at Place) tooOld(e *jetonclient.Error) string {
 	switch {
 	case e.Status != http.StatusBadRequest && e.Status != http.StatusMethodNotAllowed:
-	case HasCode(e, errcode.UnknownParameter), HasCode(e, errcode.UnknownField):
+	case HasCode(e, codes.UnknownParameter), HasCode(e, codes.UnknownField):
 		return Visible(e.Reason) + "; " + UpgradeAdvice
-	case HasCode(e, errcode.UnknownRoute):
+	case HasCode(e, codes.UnknownRoute):
 		return fmt.Sprintf("%s does not know this request: upgrade the nodes to the release of this command, or check the address if they run it already", at)
 	}
 	return ""
@@ -72,7 +72,7 @@ func (at Place) tooOld(e *jetonclient.Error) string {
 // Denial rewords the reason of a 403, so that it says who lacks what. It returns other reasons unchanged.
 func Denial(e *jetonclient.Error) string {
 	who, because := e.Details["caller"], e.Details["because"]
-	if !HasCode(e, errcode.Forbidden) || because == "" && e.Details["privileges"] == "" {
+	if !HasCode(e, codes.Forbidden) || because == "" && e.Details["privileges"] == "" {
 		return e.Reason
 	}
 	roles, listsRoles := e.Details["roles"]

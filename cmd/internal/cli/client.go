@@ -12,7 +12,7 @@ import (
 	"time"
 
 	jetonclient "jeton/client"
-	"jeton/internal/remedy"
+	"jeton/model/remedy"
 )
 
 const (

@@ -3,7 +3,7 @@ package cli
 import (
 	"runtime/debug"
 
-	"jeton/internal/memory"
+	"jeton/internal/capacity"
 )
 
 // Collector has the settings of the garbage collector. Percent is GOGC. Ballast is untouched heap, in bytes, which
@@ -15,8 +15,8 @@ var ForwarderCollector = Collector{Percent: 100, Ballast: 8 << 20}
 
 // TuneCollector does nothing if the user has set GOGC, or a GOMEMLIMIT of which the ballast would take over a quarter.
 func (p *Program) TuneCollector(c Collector) {
-	if p.OwnsProcess && p.Getenv("GOGC") == "" && memory.FitsBallast(c.Ballast) {
+	if p.OwnsProcess && p.Getenv("GOGC") == "" && capacity.FitsBallast(c.Ballast) {
 		debug.SetGCPercent(c.Percent)
-		memory.KeepBallast(c.Ballast)
+		capacity.KeepBallast(c.Ballast)
 	}
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"jeton/security/account"
-	"jeton/security/token"
+	"jeton/model/account"
+	"jeton/model/token"
 )
 
 // RefusedTokenAdvice follows a node's refusal of a token. A node does not tell an unauthenticated client the reason.

@@ -5,8 +5,8 @@ import (
 	"io"
 	"time"
 
-	"jeton/internal/finding"
 	"jeton/internal/text/shell"
+	"jeton/ops/finding"
 )
 
 // Assess judges facts. The report has local times, and commands that reach the same cluster as this client.

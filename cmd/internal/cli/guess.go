@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"jeton/internal/text/levenshtein"
+	"jeton/internal/text/spelling"
 )
 
 // synonyms has the words that people try from other programs, by the name of the command or flag that they mean.
@@ -150,7 +150,7 @@ func flagAdvice(cmd *cobra.Command, unknown string) string {
 	if args := strings.Fields(cmd.Use)[1:]; len(word) > 3 && len(args) > 0 && strings.Contains(args[0], strings.ToUpper(word)) {
 		return "; give " + strings.ToUpper(word) + " as an argument, without a flag"
 	}
-	nearest := levenshtein.Nearest(word, names, min(len(word)/2, 2))
+	nearest := spelling.Nearest(word, names, min(len(word)/2, 2))
 	for _, fits := range []func(name string) bool{
 		func(name string) bool { return name == word || means(unknown, "--"+name) },
 		func(name string) bool { return strings.Contains("-"+name+"-", "-"+word+"-") },

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	jetonclient "jeton/client"
-	"jeton/internal/errcode"
+	"jeton/internal/codes"
 )
 
 // Outcome is an exit code of --detailed-exit-codes. None is 2, with which Go ends a panic.
@@ -49,20 +49,20 @@ func (e *outcomeError) Unwrap() error { return e.error }
 var outcomes = []struct {
 	outcome Outcome
 	errors  []error
-	codes   []errcode.Code
+	codes   []codes.Code
 }{
 	{Uncertain, []error{jetonclient.ErrOutcomeUnknown}, nil},
-	{Denied, []error{jetonclient.ErrUnauthenticated, jetonclient.ErrForbidden, ErrEmptyCredential, ErrNeedsSignIn, ErrOtherCluster}, []errcode.Code{errcode.Forbidden}},
+	{Denied, []error{jetonclient.ErrUnauthenticated, jetonclient.ErrForbidden, ErrEmptyCredential, ErrNeedsSignIn, ErrOtherCluster}, []codes.Code{codes.Forbidden}},
 	{Unavailable, []error{jetonclient.ErrUnavailable}, nil},
-	{Conflict, []error{jetonclient.ErrExists, jetonclient.ErrConflict}, []errcode.Code{errcode.DuplicateURL, errcode.LeftoverTokens}},
-	{NotFound, []error{jetonclient.ErrNotFound}, []errcode.Code{errcode.UnknownIssuer, errcode.UnknownUser}},
+	{Conflict, []error{jetonclient.ErrExists, jetonclient.ErrConflict}, []codes.Code{codes.DuplicateURL, codes.LeftoverTokens}},
+	{NotFound, []error{jetonclient.ErrNotFound}, []codes.Code{codes.UnknownIssuer, codes.UnknownUser}},
 	{No, nil, nil},
 }
 
 // codeOf returns the detailed exit code of a failure that has changed nothing.
 func codeOf(err error) int {
 	is := func(target error) bool { return errors.Is(err, target) }
-	has := func(code errcode.Code) bool { return HasCode(err, code) }
+	has := func(code codes.Code) bool { return HasCode(err, code) }
 	for _, row := range outcomes {
 		if is(row.outcome) || slices.ContainsFunc(row.errors, is) || slices.ContainsFunc(row.codes, has) {
 			return int(row.outcome)

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"sync"
 
-	"jeton/internal/text/levenshtein"
-	"jeton/security/account"
+	"jeton/internal/text/spelling"
+	"jeton/model/account"
 )
 
 // RoleNames returns the roles that exist; for a delegate, those that it may grant.
@@ -56,5 +56,5 @@ func (c *Client) SimilarRoles(ctx context.Context) func(missing string) string {
 // Nearest returns the candidate that name is most likely a misspelling of, or "".
 func Nearest(name string, candidates []string) string {
 	length := min(len(name), 100) // no more is compared
-	return levenshtein.Nearest(name, candidates, min(max(2, length/3), length-1))
+	return spelling.Nearest(name, candidates, min(max(2, length/3), length-1))
 }

@@ -14,9 +14,8 @@ import (
 	"golang.org/x/term"
 
 	jetonclient "jeton/client"
-	"jeton/cmd/internal/cli/paste"
 	"jeton/internal/system/localfile"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 const MinPassword = 6 // characters
@@ -110,7 +109,7 @@ func (p *Program) ReadToken(path string) (string, error) {
 
 // askToken asks until the pasted text is more than blank lines and comments.
 func (p *Program) askToken() (string, error) {
-	text, err := paste.Read(p.Stdin.(*os.File), p.Stderr, func(text string) string {
+	text, err := ReadPaste(p.Stdin.(*os.File), p.Stderr, func(text string) string {
 		if token, err := localfile.Token([]byte(text)); token == "" && err == nil {
 			return "Paste the token (it is not shown): "
 		}
@@ -237,7 +236,7 @@ func (p *Program) ask(prompt string) (answer string, ok bool, err error) {
 	if answer, ok, err = p.askLine(prompt); !ok || err != nil || answer != "" {
 		return answer, ok, err
 	}
-	rest, err := paste.Rest(p.Stdin.(*os.File))
+	rest, err := RestOfPaste(p.Stdin.(*os.File))
 	if lines := strings.FieldsFunc(rest, func(r rune) bool { return r == '\r' || r == '\n' }); len(lines) > 0 {
 		answer = localfile.Text(lines[0])
 	}

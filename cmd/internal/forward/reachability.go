@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"jeton/client"
-	"jeton/internal/reason"
+	"jeton/internal/codes"
 	"jeton/internal/system/errno"
 )
 
@@ -81,7 +81,7 @@ func (r *Reachability) Probe(ctx context.Context, t *Transport, target func() *u
 }
 
 func (f *failure) appliesTo(target *url.URL) bool {
-	return f != nil && target != nil && f.target == *target && time.Since(f.last) < reason.RecentTime
+	return f != nil && target != nil && f.target == *target && time.Since(f.last) < codes.RefusalRecentTime
 }
 
 // after returns the series after a further attempt. f may be nil.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/client"
-	"jeton/internal/reason"
+	"jeton/internal/codes"
 	"jeton/internal/testing/testkit"
 )
 
@@ -41,7 +41,7 @@ func TestOnlyALastingFailureIsReported(t *testing.T) {
 		want(time.Minute, "")
 		r.Fail(target, io.EOF)
 		want(time.Minute, client.CauseNoResponse)
-		want(reason.RecentTime, "")
+		want(codes.RefusalRecentTime, "")
 
 		r.Fail(target, io.EOF)
 		want(time.Minute, "")

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"jeton/internal/system/rawconn"
+	"jeton/internal/system/sockets"
 )
 
 const (
@@ -57,7 +57,7 @@ type Conn struct {
 
 // NewConn wraps a TCP or Unix connection. It calls closed when it closes that.
 func NewConn(c net.Conn, closed func()) *Conn {
-	return &Conn{halfCloser: rawconn.Wrap(c).(halfCloser), closed: closed}
+	return &Conn{halfCloser: sockets.WrapRaw(c).(halfCloser), closed: closed}
 }
 
 // Received must be called for each request that arrives on the connection.

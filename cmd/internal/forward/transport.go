@@ -14,8 +14,7 @@ import (
 	"time"
 
 	"jeton/internal/system/machine"
-	"jeton/internal/system/rawconn"
-	"jeton/internal/system/tcpwatch"
+	"jeton/internal/system/sockets"
 )
 
 const (
@@ -150,8 +149,8 @@ func (t *Transport) dial(ctx context.Context, network, address string) (net.Conn
 		return nil, ErrOwnAddress
 	}
 	open, closed := context.WithCancel(context.Background())
-	context.AfterFunc(open, tcpwatch.FailIfVanished(c, func() { _ = c.SetDeadline(time.Now()) }))
-	return &upstreamConn{rawconn.Wrap(c).(halfCloser), open, closed}, nil
+	context.AfterFunc(open, sockets.FailIfVanished(c, func() { _ = c.SetDeadline(time.Now()) }))
+	return &upstreamConn{sockets.WrapRaw(c).(halfCloser), open, closed}, nil
 }
 
 // halfCloser is a TCP or Unix connection. A Handler passes on a WebSocket's half-close.

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"jeton/internal/system/fsync"
+	"jeton/internal/system/machine"
 )
 
 // reservedSize is more than a secret needs.
@@ -83,7 +83,7 @@ func cause(err error) error {
 func (r *Reserved) Commit(data []byte) (savedIn string, err error) {
 	f := r.temporary
 	_, err = f.WriteAt(data, 0)
-	if err = errors.Join(err, f.Truncate(int64(len(data))), fsync.File(f), f.Close()); err != nil {
+	if err = errors.Join(err, f.Truncate(int64(len(data))), machine.Sync(f), f.Close()); err != nil {
 		return "", cause(err)
 	}
 	r.keep = true

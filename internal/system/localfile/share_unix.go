@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"jeton/internal/system/fsync"
+	"jeton/internal/system/machine"
 )
 
 const (
@@ -125,7 +125,7 @@ func syncDir(dir string) error {
 		return err
 	}
 	defer d.Close()
-	err = fsync.File(d)
+	err = machine.Sync(d)
 	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
 		return nil // the file system does not support it
 	}

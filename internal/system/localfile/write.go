@@ -13,7 +13,7 @@ import (
 
 	"jeton/client/busyfile"
 	"jeton/internal/system/errno"
-	"jeton/internal/system/fsync"
+	"jeton/internal/system/machine"
 )
 
 var (
@@ -124,7 +124,7 @@ func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, 
 	} else if err != nil {
 		return false, err
 	}
-	if err := fsync.File(f); err != nil {
+	if err := machine.Sync(f); err != nil {
 		return false, err
 	}
 	if err := f.Close(); err != nil {
@@ -228,7 +228,7 @@ func Overwrite(path string, from io.Reader) error {
 	if size, _ := f.Seek(0, io.SeekEnd); err == nil && size != n { // a needless truncation could only fail
 		err = f.Truncate(n)
 	}
-	unsynced := errors.Join(fsync.File(f), f.Close())
+	unsynced := errors.Join(machine.Sync(f), f.Close())
 	if err != nil {
 		return Incomplete(path, err)
 	}

@@ -11,8 +11,8 @@ func TestOnlyTestkitCanSkipSyncs(t *testing.T) {
 		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") || name == "internal/testing/testkit/tune.go" {
 			continue
 		}
-		if strings.Contains(read(t, repository, name), "fsync.TestSkips") {
-			t.Errorf("%s uses fsync.TestSkips", name)
+		if strings.Contains(read(t, repository, name), ".TestSkipsSyncs") {
+			t.Errorf("%s uses machine.TestSkipsSyncs", name)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 func TestTheArchitectureNamesPathsThatExist(t *testing.T) {
 	// A path from the root. It may end in /… for the packages below it.
-	paths := regexp.MustCompile("`((?:admin|client|cluster|cmd|console|fsm|httpapi|internal|node|security)/[\\w/.]*)…?`")
+	paths := regexp.MustCompile("`((?:auth|client|cluster|cmd|console|fsm|httpapi|internal|model|node|ops|protect|security|store)/[\\w/.]*)…?`")
 	named := paths.FindAllStringSubmatch(read(t, repository, "docs/internals/architecture.md"), -1)
 	if len(named) == 0 {
 		t.Error("docs/internals/architecture.md names no path")

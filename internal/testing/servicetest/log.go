@@ -6,7 +6,6 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/freshness"
 )
 
 // Log is a node's security.Log: it adds entries to the world's log and updates the node's
@@ -72,11 +71,11 @@ func (l *Log) ReadIndex(ctx context.Context) (uint64, error) {
 }
 
 // Permit implements security.Log: a lease on the present state, unless the test has ended it.
-func (l *Log) Permit() freshness.Permit {
+func (l *Log) Permit() peer.ReadPermit {
 	if l.WithoutLease {
-		return freshness.Permit{}
+		return peer.ReadPermit{}
 	}
-	return freshness.Permit{Epoch: l.state.Current().Epoch(), Lease: true}
+	return peer.ReadPermit{Epoch: l.state.Current().Epoch(), Lease: true}
 }
 
 func (l *Log) count(n *int) {

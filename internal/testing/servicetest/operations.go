@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // Operation is an exported method of a service that takes the caller.

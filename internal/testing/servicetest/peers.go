@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"jeton/cluster/peer"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // Handler answers a request from another node.
@@ -30,10 +30,10 @@ type Peers struct {
 
 var errNoAnswer = errors.New("connection refused")
 
-// Self implements admin.Peers.
+// Self implements ops.Peers.
 func (p *Peers) Self() peer.Member { return p.node.Member }
 
-// Members implements admin.Peers.
+// Members implements ops.Peers.
 func (p *Peers) Members() []peer.Member {
 	var members []peer.Member
 	for _, n := range p.node.World.Nodes {
@@ -42,7 +42,7 @@ func (p *Peers) Members() []peer.Member {
 	return members
 }
 
-// Ask implements admin.Peers. Nodes use their own handlers.
+// Ask implements ops.Peers. Nodes use their own handlers.
 func (p *Peers) Ask(ctx context.Context, topic string, body []byte) []peer.Answer {
 	p.Asked.Add(1)
 	var answers []peer.Answer
@@ -59,22 +59,22 @@ func (p *Peers) Ask(ctx context.Context, topic string, body []byte) []peer.Answe
 	return answers
 }
 
-// Remove implements admin.Peers.
+// Remove implements ops.Peers.
 func (p *Peers) Remove(_ context.Context, id string) error {
 	p.Removed = append(p.Removed, id)
 	return nil
 }
 
-// Leave implements admin.Peers.
+// Leave implements ops.Peers.
 func (p *Peers) Leave(ctx context.Context) error { return p.Remove(ctx, p.Self().ID) }
 
-// TransferLeadership implements admin.Peers.
+// TransferLeadership implements ops.Peers.
 func (p *Peers) TransferLeadership(_ context.Context, id string) error {
 	p.Leadership = append(p.Leadership, id)
 	return nil
 }
 
-// SetVoting implements admin.Peers.
+// SetVoting implements ops.Peers.
 func (p *Peers) SetVoting(_ context.Context, id string, vote bool) error {
 	if !vote {
 		id = "-" + id
@@ -83,7 +83,7 @@ func (p *Peers) SetVoting(_ context.Context, id string, vote bool) error {
 	return nil
 }
 
-// Overview implements admin.Peers.
+// Overview implements ops.Peers.
 func (p *Peers) Overview() (peer.Overview, bool) {
 	if p.LeaderReport == nil {
 		return peer.Overview{}, false
@@ -91,7 +91,7 @@ func (p *Peers) Overview() (peer.Overview, bool) {
 	return *p.LeaderReport, true
 }
 
-// EncodeJoinToken implements admin.Peers.
+// EncodeJoinToken implements ops.Peers.
 func (p *Peers) EncodeJoinToken(id string, secret token.Secret) (string, error) {
 	return id + " " + secret.Reveal(), p.JoinTokenError
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"jeton/security/audit"
+	"jeton/auth/audit"
 )
 
 // Witness is a node's audit log. Its events count as logged, so every test also searches

@@ -15,7 +15,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // CAKey stands for the key of a CA. It must not be logged.

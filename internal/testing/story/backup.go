@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"testing"
 
-	"jeton/admin/backup"
 	"jeton/fsm"
 	"jeton/node/nodetest"
+	"jeton/ops/backup"
 )
 
 // BackupText is a backup of a cluster with one user, after the commands.

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"jeton/model/token"
 	"jeton/node/nodetest"
-	"jeton/security/token"
 )
 
 // QuickHashing makes passwords cheap to hash.

@@ -6,7 +6,7 @@ import (
 	"runtime/debug"
 	"testing"
 
-	"jeton/internal/system/fsync"
+	"jeton/internal/system/machine"
 )
 
 // lastingDir is the temporary directory from before Tune. Files that outlive the tests must not take memory.
@@ -25,7 +25,7 @@ func Tune() {
 	if RealTime || benchmarking() {
 		return
 	}
-	fsync.TestSkips.Add(1)
+	machine.TestSkipsSyncs.Add(1)
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)
 	}
@@ -37,8 +37,8 @@ func Tune() {
 // RealSyncs makes the whole process sync again until the test ends. Call it before a node starts, because
 // the Raft log reads this setting only when it is opened.
 func RealSyncs(t testing.TB) {
-	fsync.TestSkips.Add(-1)
-	t.Cleanup(func() { fsync.TestSkips.Add(1) })
+	machine.TestSkipsSyncs.Add(-1)
+	t.Cleanup(func() { machine.TestSkipsSyncs.Add(1) })
 }
 
 func benchmarking() bool { return flag.Lookup("test.bench").Value.String() != "" }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"jeton/internal/text/safetext"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 func TestJSONKeepsItsMeaningAndHasNoHiddenCharacter(t *testing.T) {

@@ -15,12 +15,12 @@ import (
 	"time"
 
 	"jeton/internal/overload"
-	"jeton/internal/system/connlimit"
+	"jeton/internal/system/sockets"
 )
 
 // limitedServer allows few requests. It never finishes the answer to /endless.
 func limitedServer(t *testing.T, places int) *httptest.Server {
-	limits := &clientLimits{connections: connlimit.New(places), requests: connlimit.New(places)}
+	limits := &clientLimits{connections: sockets.NewLimiter(places), requests: sockets.NewLimiter(places)}
 	s := httptest.NewUnstartedServer(limits.limit(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusOK)
 		for r.URL.Path == "/endless" {
@@ -111,7 +111,7 @@ func TestALongAnswerIsNotAbortedWhileItsClientReads(t *testing.T) {
 		listener := make(pipes, 1)
 		listener <- near
 		s.Config.WriteTimeout = time.Minute
-		go func() { _ = s.Config.Serve(limitedListener{listener, connlimit.New(1), overload.New()}) }()
+		go func() { _ = s.Config.Serve(limitedListener{listener, sockets.NewLimiter(1), overload.New()}) }()
 		defer func() {
 			close(listener)
 			_ = s.Config.Close()

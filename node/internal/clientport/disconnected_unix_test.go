@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"jeton/internal/overload"
-	"jeton/internal/system/connlimit"
+	"jeton/internal/system/sockets"
 	"jeton/internal/testing/testkit"
 )
 
@@ -69,7 +69,7 @@ func connect(t *testing.T, gate *overload.Gate) (client *net.TCPConn, server net
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = client.Close() })
-	if server, err = (limitedListener{listener, connlimit.New(minClientConnections), gate}).Accept(); err != nil {
+	if server, err = (limitedListener{listener, sockets.NewLimiter(minClientConnections), gate}).Accept(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = server.Close() })

@@ -12,10 +12,9 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/memory"
+	"jeton/internal/capacity"
 	"jeton/internal/overload"
-	"jeton/internal/system/connlimit"
-	"jeton/internal/system/rawconn"
+	"jeton/internal/system/sockets"
 )
 
 // Limits of the client port that no setting changes.
@@ -38,13 +37,13 @@ const (
 
 // clientLimits bounds the number of connections, and of requests whose answers have not
 // been received.
-type clientLimits struct{ connections, requests *connlimit.Limiter }
+type clientLimits struct{ connections, requests *sockets.Limiter }
 
 // newClientLimits uses at most half of the memory (GOMEMLIMIT) and half of the files that
 // the process may open.
 func newClientLimits() *clientLimits {
-	places := min(maxClientConnections, int64(maxOpenFiles()/2), max(minClientConnections, memory.Configured()/2/clientMemory))
-	return &clientLimits{connections: connlimit.New(int(places)), requests: connlimit.New(requestsEach * int(places))}
+	places := min(maxClientConnections, int64(maxOpenFiles()/2), max(minClientConnections, capacity.ConfiguredMemory()/2/clientMemory))
+	return &clientLimits{connections: sockets.NewLimiter(int(places)), requests: sockets.NewLimiter(requestsEach * int(places))}
 }
 
 // Stats are the numbers of the metrics about the limits.
@@ -63,7 +62,7 @@ func (p *Port) Stats() (s Stats) {
 // limitedListener applies the connection limit, and sheds floods of connections.
 type limitedListener struct {
 	net.Listener
-	connections *connlimit.Limiter
+	connections *sockets.Limiter
 	gate        *overload.Gate
 }
 
@@ -74,8 +73,8 @@ func (l limitedListener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !l.gate.IsLate() || !l.gate.ShedsConnection(connlimit.Source(conn.RemoteAddr().String())) {
-			return l.connections.Accept(rawconn.Wrap(conn)), nil
+		if !l.gate.IsLate() || !l.gate.ShedsConnection(sockets.Source(conn.RemoteAddr().String())) {
+			return l.connections.Accept(sockets.WrapRaw(conn)), nil
 		}
 		_ = conn.Close()
 	}
@@ -108,8 +107,8 @@ func connContext(ctx context.Context, conn net.Conn) context.Context {
 }
 
 // clientConn returns the connection of a request.
-func clientConn(ctx context.Context) *connlimit.Conn {
-	return ctx.Value(clientConnKey{}).(*connlimit.Conn)
+func clientConn(ctx context.Context) *sockets.LimitedConn {
+	return ctx.Value(clientConnKey{}).(*sockets.LimitedConn)
 }
 
 // accepted returns the connection as the listener accepted it, below TLS.
@@ -152,8 +151,8 @@ type answer struct {
 	http.ResponseWriter
 	conn        net.Conn // below TLS
 	multiplexed bool     // HTTP/2: the connection may have other requests
-	place       connlimit.Place
-	held        [2]connlimit.Held // the place, and that of the connection
+	place       sockets.Place
+	held        [2]sockets.Held // the place, and that of the connection
 	begun       bool
 
 	mu   sync.Mutex

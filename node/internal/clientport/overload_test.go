@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"jeton/internal/overload"
-	"jeton/internal/system/connlimit"
+	"jeton/internal/system/sockets"
 )
 
 // pipeListener accepts the server's ends of pipes, so that a test can use virtual time.
@@ -55,12 +55,12 @@ func TestALateNodeShedsOnlyTheConnectionsOfAFlood(t *testing.T) {
 			switch err := tls.Server(conn, config).HandshakeContext(connContext(t.Context(), conn)); {
 			case errors.Is(err, errHandshakeShed):
 				shed.Add(1)
-			case errors.Is(err, errAdmitted) && connlimit.Source(conn.RemoteAddr().String()) == neighbour:
+			case errors.Is(err, errAdmitted) && sockets.Source(conn.RemoteAddr().String()) == neighbour:
 				ofNeighbour.Add(1)
 			}
 		}
 		work.Go(func() {
-			listener := limitedListener{pipes, connlimit.New(1 << 20), gate}
+			listener := limitedListener{pipes, sockets.NewLimiter(1 << 20), gate}
 			for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
 				accepted.Add(1)
 				work.Go(func() { serve(conn) })

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"jeton/security/audit"
+	"jeton/auth/audit"
 )
 
 // The limits of a search.

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"jeton/internal/lending"
+	"jeton/protect/lending"
 )
 
 const (

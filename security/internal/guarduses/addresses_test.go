@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/lending"
-	"jeton/security/audit"
+	"jeton/auth/audit"
+	"jeton/protect/lending"
 )
 
 func TestACallerWithManyAddressesHidesNoOtherCaller(t *testing.T) {

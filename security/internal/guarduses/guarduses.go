@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/lending"
+	"jeton/auth/audit"
 	"jeton/internal/system/longlock"
-	"jeton/security/audit"
+	"jeton/protect/lending"
 )
 
 const (

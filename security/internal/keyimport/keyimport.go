@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/internal/lifetime"
-	"jeton/security/internal/reduction"
-	"jeton/security/keyfile"
+	"jeton/model/keyfile"
+	"jeton/model/lifetime"
+	"jeton/model/reduction"
 )
 
 // Plan checks every key, and returns the command for those that are new. tokenOfKey returns the record

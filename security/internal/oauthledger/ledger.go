@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // Descriptions of refused refreshes, in Elasticsearch's words.

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"jeton/fsm"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // Cache caches parsed roles by the address of their record. Records never change, so

@@ -6,7 +6,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/testing/servicetest"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 func TestTheRoleCacheKeepsAllRolesAndDropsReplacedOnes(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 	"google.golang.org/protobuf/reflect/protorange"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"jeton/internal/gateway"
+	"jeton/model/gateway"
 )
 
 func TestEnvoyAcceptsTheConfiguration(t *testing.T) {

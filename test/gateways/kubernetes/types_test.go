@@ -1,4 +1,4 @@
-// Package kubernetes checks the manifests for Kubernetes' gateways against these projects' own
+// Package node checks the manifests for Kubernetes' gateways against these projects' own
 // types. It is a module of its own, because the types take minutes to compile.
 package kubernetes
 
@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/json"
 	"sigs.k8s.io/yaml"
 
-	"jeton/internal/gateway"
+	"jeton/model/gateway"
 )
 
 // decode fails for a field that the type lacks, or that is spelled in another case.

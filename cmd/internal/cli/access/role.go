@@ -16,7 +16,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/record"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 // roleInfo is a role in the output of -o json.

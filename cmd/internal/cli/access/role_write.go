@@ -13,7 +13,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/record"
-	"jeton/security/account"
+	"jeton/model/account"
 )
 
 const maxRoleFile = 16 << 20

@@ -10,8 +10,8 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/apply"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/errcode"
-	"jeton/internal/resource"
+	"jeton/internal/codes"
+	"jeton/model/resource"
 )
 
 // configAPI is the cluster as package apply needs it.
@@ -34,10 +34,10 @@ func (a configAPI) Config(ctx context.Context) (jetonclient.Configuration, error
 func (a configAPI) Check(ctx context.Context, changes []jetonclient.Record) ([]jetonclient.CheckedChange, error) {
 	checked, err := a.client.API.CheckChanges(ctx, changes)
 	for i, change := range checked {
-		switch code := errcode.Code(change.Code); {
-		case code == errcode.UnknownField, code == errcode.UnknownKind: // the files have only what this release knows
+		switch code := codes.Code(change.Code); {
+		case code == codes.UnknownField, code == codes.UnknownKind: // the files have only what this release knows
 			checked[i].Error += "; " + cli.UpgradeAdvice
-		case code == errcode.LeftoverTokens && i < len(changes):
+		case code == codes.LeftoverTokens && i < len(changes):
 			checked[i].Error += "; " + a.client.LeftoverAdvice(changes[i].Name)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/text/timevalue"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 func AuditCommand(p *cli.Program) *cobra.Command {

@@ -20,11 +20,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"jeton/admin/backup"
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/httpapi/response"
 	"jeton/internal/system/localfile"
+	"jeton/ops/backup"
 )
 
 func BackupCommand(p *cli.Program) *cobra.Command {

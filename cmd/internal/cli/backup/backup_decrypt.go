@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"jeton/admin/backup"
 	"jeton/cmd/internal/cli"
+	"jeton/ops/backup"
 )
 
 func backupDecryptCommand(p *cli.Program) *cobra.Command {

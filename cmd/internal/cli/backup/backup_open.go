@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"io"
 
-	"jeton/admin/backup"
 	"jeton/cmd/internal/cli"
+	"jeton/ops/backup"
 )
 
 // input is the plain text of an open backup.

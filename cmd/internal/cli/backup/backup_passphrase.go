@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"jeton/admin/backup"
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
+	"jeton/ops/backup"
 )
 
 // PassphraseUsage describes --passphrase-file.

@@ -11,7 +11,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/errcode"
+	"jeton/internal/codes"
 	"jeton/internal/text/shell"
 )
 
@@ -56,7 +56,7 @@ To bring back single records and no token, use 'jeton export --from-backup' inst
 	}
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		answer, err := restore(ctx, p, c, args[0], &r)
-		if cli.HasCode(err, errcode.Unconfirmed) && answer.DryRun {
+		if cli.HasCode(err, codes.Unconfirmed) && answer.DryRun {
 			if err = confirmRestore(p, c, args[0], answer); err == nil {
 				r.Confirmed = true
 				answer, err = restore(ctx, p, c, args[0], &r)

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io"
 
-	"jeton/admin/backup"
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/fsm"
+	"jeton/ops/backup"
 	"jeton/security"
 )
 

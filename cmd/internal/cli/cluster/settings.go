@@ -13,9 +13,9 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/clustersettings"
-	"jeton/internal/errcode"
+	"jeton/internal/codes"
 	"jeton/internal/text/timevalue"
+	"jeton/model/clustersettings"
 	"jeton/node/settings"
 )
 
@@ -111,7 +111,7 @@ The settings of one node are in its jeton.yml instead.`,
 // explainUnknownSetting says where to find a setting that the cluster does not have. It returns other errors unchanged.
 func explainUnknownSetting(c *cli.Client, err error) error {
 	refused, responded := errors.AsType[*jetonclient.Error](err)
-	if !responded || !cli.HasCode(refused, errcode.UnknownSetting) {
+	if !responded || !cli.HasCode(refused, codes.UnknownSetting) {
 		return err
 	}
 	if name := refused.Details["setting"]; settings.Exists(name) {

@@ -10,14 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"jeton/auth/files"
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
 	"jeton/internal/text/shell"
+	"jeton/model/token"
 	"jeton/node"
 	"jeton/node/settings"
-	"jeton/security/token"
-	"jeton/security/userfile"
 )
 
 // helperPrefix starts the name of every helper.
@@ -63,9 +63,9 @@ func (h *resetHelper) addToConfig(p *cli.Program, hash token.Hash) (warnings []s
 	if err := localfile.ActAsOwner(h.dir); err != nil {
 		return nil, err
 	}
-	warnings, err = userfile.Add(h.dir, h.name, hash, []string{"superuser"})
+	warnings, err = files.AddUser(h.dir, h.name, hash, []string{"superuser"})
 	if err = p.WarnIfNotDurable(err); err != nil {
-		_, _ = userfile.Delete(h.dir, h.name) // it may have been added in part
+		_, _ = files.DeleteUser(h.dir, h.name) // it may have been added in part
 	}
 	return warnings, err
 }
@@ -77,17 +77,17 @@ func (h *resetHelper) addToData(hash token.Hash) (warnings []string, err error) 
 	if err := localfile.ActAsOwner(h.dir); err != nil {
 		return nil, err
 	}
-	return userfile.AddRecovery(h.dir, h.name, hash)
+	return files.AddRecoveryUser(h.dir, h.name, hash)
 }
 
 func (h *resetHelper) remove(p *cli.Program) error {
 	if h.inData {
-		if _, err := userfile.DeleteRecovery(h.dir, h.name); p.WarnIfNotDurable(err) != nil {
-			return fmt.Errorf("the temporary user of this command is still in %s; delete that file: %w", filepath.Join(h.dir, userfile.RecoveryFile), err)
+		if _, err := files.DeleteRecoveryUser(h.dir, h.name); p.WarnIfNotDurable(err) != nil {
+			return fmt.Errorf("the temporary user of this command is still in %s; delete that file: %w", filepath.Join(h.dir, files.RecoveryFile), err)
 		}
 		return nil
 	}
-	if _, err := userfile.Delete(h.dir, h.name); errors.Is(err, localfile.ErrIncomplete) {
+	if _, err := files.DeleteUser(h.dir, h.name); errors.Is(err, localfile.ErrIncomplete) {
 		return fmt.Errorf("cannot delete all lines of the temporary user %s: %w", h.name, err)
 	} else if p.WarnIfNotDurable(err) != nil {
 		return fmt.Errorf("the temporary user of this command is still in %s; delete it with `%s`: %w", h.dir, shell.CommandWithFlags("jeton users userdel", "--config "+shell.Quote(h.dir), h.name), err)

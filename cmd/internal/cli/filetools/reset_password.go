@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // ResetPasswordTool is the name of Elasticsearch's tool. When the program is called by it, the

@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"jeton/auth/files"
 	"jeton/cmd/internal/cli"
+	"jeton/model/account"
+	"jeton/model/token"
 	"jeton/node/settings"
-	"jeton/security/account"
-	"jeton/security/token"
-	"jeton/security/tokenfile"
 )
 
 // ServiceTokensTool is the name of Elasticsearch's tool. When the program is called by it,
@@ -78,7 +78,7 @@ func (t *serviceTokens) create(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return &cli.ToolError{Code: exitCode, Message: err.Error()}
 	}
-	warnings, err := tokenfile.Create(file, a.Principal(), name, hash)
+	warnings, err := files.CreateToken(file, a.Principal(), name, hash)
 	t.warn(warnings)
 	if err := t.WarnIfNotDurable(err); err != nil {
 		return fileError(err, bearer.QualifiedName())
@@ -86,7 +86,7 @@ func (t *serviceTokens) create(cmd *cobra.Command, args []string) error {
 	if _, err = fmt.Fprintf(t.Stdout, "SERVICE_TOKEN %s = %s\n", bearer.QualifiedName(), bearer.Encode()); err != nil {
 		// Nobody has the value, and the name would be taken when the command is repeated.
 		outcome := "was deleted again"
-		if _, err := tokenfile.Delete(file, a.Principal(), name); t.WarnIfNotDurable(err) != nil {
+		if _, err := files.DeleteToken(file, a.Principal(), name); t.WarnIfNotDurable(err) != nil {
 			outcome = "is still in the file"
 		}
 		return &cli.ToolError{Code: exitIO, Message: fmt.Sprintf("Service token [%s] could not be printed, and %s: %v", bearer.QualifiedName(), outcome, err)}
@@ -120,7 +120,7 @@ func (t *serviceTokens) list(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	tokens, wrong, err := tokenfile.Read(file)
+	tokens, wrong, err := files.ReadTokens(file)
 	if err != nil {
 		return fileError(err, "")
 	}
@@ -158,7 +158,7 @@ func (t *serviceTokens) delete(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	warnings, err := tokenfile.Delete(file, a.Principal(), name)
+	warnings, err := files.DeleteToken(file, a.Principal(), name)
 	t.warn(warnings)
 	if err := t.WarnIfNotDurable(err); err != nil {
 		return fileError(err, a.Principal()+"/"+name)
@@ -199,13 +199,13 @@ func parsePrincipal(principal string) (*account.Account, error) {
 	return nil, &cli.ToolError{Code: exitNoUser, Message: fmt.Sprintf("Unknown service account principal: [%s]. Must be one of [%s]", principal, strings.Join(known, ","))}
 }
 
-// fileError is an error of package tokenfile with the exit code of the Elasticsearch tool.
+// fileError is an error of package files with the exit code of the Elasticsearch tool.
 func fileError(err error, qualifiedName string) error {
-	var malformed *tokenfile.MalformedError
+	var malformed *files.MalformedTokensError
 	switch {
-	case errors.Is(err, tokenfile.ErrExists):
+	case errors.Is(err, files.ErrTokenExists):
 		return &cli.ToolError{Code: exitCode, Message: fmt.Sprintf("Service token [%s] already exists", qualifiedName)}
-	case errors.Is(err, tokenfile.ErrNotFound):
+	case errors.Is(err, files.ErrTokenNotFound):
 		return &cli.ToolError{Code: exitCode, Message: fmt.Sprintf("Service token [%s] does not exist", qualifiedName)}
 	case errors.As(err, &malformed):
 		return &cli.ToolError{Code: exitData, Message: err.Error()}

@@ -11,12 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"jeton/auth/files"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
 	"jeton/internal/text/shell"
 	"jeton/node/settings"
-	"jeton/security/userfile"
 )
 
 // packageConfigDir is the config directory of the deb and rpm packages.
@@ -55,7 +55,7 @@ func findToolConfig(p *cli.Program, cmd *cobra.Command, c cli.ConfigFlags) (warn
 }
 
 func hasJetonFiles(dir string) bool {
-	return slices.ContainsFunc([]string{settings.FileName, "service_tokens", userfile.UsersFile, userfile.RolesFile}, func(name string) bool {
+	return slices.ContainsFunc([]string{settings.FileName, "service_tokens", files.UsersFile, files.UsersRolesFile}, func(name string) bool {
 		info, err := os.Stat(filepath.Join(dir, name))
 		return err == nil && !info.IsDir()
 	})

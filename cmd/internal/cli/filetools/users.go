@@ -9,13 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"jeton/auth/files"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/text/safetext"
+	"jeton/model/account"
+	"jeton/model/token"
 	"jeton/node/settings"
-	"jeton/security/account"
-	"jeton/security/rolefile"
-	"jeton/security/token"
-	"jeton/security/userfile"
 )
 
 // UsersTool is the name of Elasticsearch's tool. When the program is called by it, the
@@ -82,7 +81,7 @@ func (t *users) add(cmd *cobra.Command, args []string, password passwordFlags, l
 	if err := t.warnUnknownRoles(dir, roles); err != nil {
 		return err
 	}
-	warnings, err := userfile.Add(dir, name, hash, roles)
+	warnings, err := files.AddUser(dir, name, hash, roles)
 	t.warn(warnings)
 	return userFileError(t.WarnIfNotDurable(err), dir, name)
 }
@@ -114,7 +113,7 @@ func (t *users) passwd(cmd *cobra.Command, args []string, password passwordFlags
 	if err != nil {
 		return err
 	}
-	warnings, err := userfile.SetPassword(dir, name, hash)
+	warnings, err := files.SetPassword(dir, name, hash)
 	t.warn(warnings)
 	return userFileError(t.WarnIfNotDurable(err), dir, name)
 }
@@ -159,7 +158,7 @@ func (t *users) roles(cmd *cobra.Command, args []string, addList, removeList str
 	if err := t.warnUnknownRoles(dir, add); err != nil {
 		return err
 	}
-	warnings, err := userfile.ChangeRoles(dir, name, add, remove)
+	warnings, err := files.ChangeUserRoles(dir, name, add, remove)
 	t.warn(warnings)
 	return userFileError(t.WarnIfNotDurable(err), dir, name)
 }
@@ -186,7 +185,7 @@ func (t *users) list(cmd *cobra.Command, args []string) error {
 
 // show prints the named users, or all users, with their roles.
 func (t *users) show(dir string, names ...string) error {
-	all, wrong, err := userfile.Read(dir)
+	all, wrong, err := files.ReadUsers(dir)
 	if err != nil {
 		return userFileError(err, dir, "")
 	}
@@ -214,13 +213,13 @@ func (t *users) show(dir string, names ...string) error {
 }
 
 // describe returns a line for each user. An asterisk marks an unknown role.
-func describe(all *userfile.Users, names []string, known func(role string) bool, rolesPath string) (string, error) {
+func describe(all *files.Users, names []string, known func(role string) bool, rolesPath string) (string, error) {
 	var b strings.Builder
 	marked := false
 	for _, name := range names {
 		user, ok := all.Lookup(name)
 		if !ok {
-			return "", userfile.ErrNotFound
+			return "", files.ErrUserNotFound
 		}
 		shown := make([]string, len(user.Roles))
 		for i, role := range user.Roles {
@@ -257,7 +256,7 @@ func (t *users) delete(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	warnings, err := userfile.Delete(dir, name)
+	warnings, err := files.DeleteUser(dir, name)
 	t.warn(warnings)
 	return userFileError(t.WarnIfNotDurable(err), dir, name)
 }
@@ -376,7 +375,7 @@ func roleFile(dir string) string { return filepath.Join(dir, "roles.yml") }
 // know the roles that were created with the API.
 func (t *users) knownRoles(dir string) (known func(role string) bool, err error) {
 	path := roleFile(dir)
-	roles, wrong, err := rolefile.Read(path)
+	roles, wrong, err := files.ReadRoles(path)
 	if err != nil {
 		return nil, &cli.ToolError{Code: exitIO, Message: err.Error()}
 	}
@@ -409,20 +408,20 @@ func (t *users) warnUnknownRoles(dir string, roles []string) error {
 	return nil
 }
 
-// userFileError is an error of package userfile with the exit code of the Elasticsearch
+// userFileError is an error of package files with the exit code of the Elasticsearch
 // tool. It is nil for nil.
 func userFileError(err error, dir, name string) error {
-	var malformed *userfile.MalformedError
+	var malformed *files.MalformedUsersError
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, userfile.ErrExists):
+	case errors.Is(err, files.ErrUserExists):
 		return &cli.ToolError{Code: exitCode, Message: fmt.Sprintf("User [%s] already exists", name)}
-	case errors.Is(err, userfile.ErrNotFound):
+	case errors.Is(err, files.ErrUserNotFound):
 		return &cli.ToolError{Code: exitNoUser, Message: fmt.Sprintf("User [%s] doesn't exist", cli.Visible(name))}
-	case errors.Is(err, userfile.ErrNoFile):
-		return &cli.ToolError{Code: exitConfig, Message: fmt.Sprintf("Configuration file [%s] is missing", filepath.Join(dir, userfile.UsersFile))}
-	case errors.Is(err, userfile.ErrUnwritable), errors.As(err, &malformed):
+	case errors.Is(err, files.ErrNoUsersFile):
+		return &cli.ToolError{Code: exitConfig, Message: fmt.Sprintf("Configuration file [%s] is missing", filepath.Join(dir, files.UsersFile))}
+	case errors.Is(err, files.ErrUnwritable), errors.As(err, &malformed):
 		return &cli.ToolError{Code: exitData, Message: err.Error()}
 	}
 	return &cli.ToolError{Code: exitIO, Message: err.Error()}

@@ -8,16 +8,16 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/requirement"
-	"jeton/internal/resource"
 	"jeton/internal/text/wildcard"
+	"jeton/model/gateway"
+	"jeton/model/resource"
 )
 
 // warnUnknownNames names what a requirement asks for and the cluster lacks. It may be created later.
-func warnUnknownNames(ctx context.Context, p *cli.Program, c *cli.Client, r requirement.Requirement) {
+func warnUnknownNames(ctx context.Context, p *cli.Program, c *cli.Client, r gateway.Requirement) {
 	lists := map[string]func(context.Context, *cli.Client) ([]string, error){
-		requirement.Account: accountNames, requirement.Role: func(ctx context.Context, c *cli.Client) ([]string, error) { return c.RoleNames(ctx) },
-		requirement.Privilege: privilegeNames, requirement.Audience: audiences, requirement.Service: serviceNames,
+		gateway.ParamAccount: accountNames, gateway.ParamRole: func(ctx context.Context, c *cli.Client) ([]string, error) { return c.RoleNames(ctx) },
+		gateway.ParamPrivilege: privilegeNames, gateway.ParamAudience: audiences, gateway.ParamService: serviceNames,
 	}
 	for _, parameter := range r {
 		list, hasNames := lists[parameter.Name]
@@ -40,7 +40,7 @@ func warnUnknownNames(ctx context.Context, p *cli.Program, c *cli.Client, r requ
 			advice := ", or you may not see it; check its spelling, or create it"
 			if meant := cli.Nearest(name, known); meant != "" {
 				advice = "; did you mean " + cli.Visible(meant) + "?"
-			} else if parameter.Name == requirement.Audience {
+			} else if parameter.Name == gateway.ParamAudience {
 				advice = "; check its spelling, or add it to the setting oauth.audiences"
 			}
 			p.Notef("warning: %s %s does not exist%s", parameter.Name, cli.Visible(name), advice)
@@ -51,11 +51,11 @@ func warnUnknownNames(ctx context.Context, p *cli.Program, c *cli.Client, r requ
 // isKnown reports whether a name in a requirement matches one in the cluster. The requirement can
 // have patterns of accounts, and the cluster patterns of privileges.
 func isKnown(kind, name string, known []string) bool {
-	if kind == requirement.Audience {
+	if kind == gateway.ParamAudience {
 		return resource.HasAudience(known, name)
 	}
 	return slices.ContainsFunc(known, func(k string) bool {
-		return k == name || kind == requirement.Account && wildcard.MatchStars(name, k) || kind == requirement.Privilege && wildcard.Match(k, name)
+		return k == name || kind == gateway.ParamAccount && wildcard.MatchStars(name, k) || kind == gateway.ParamPrivilege && wildcard.Match(k, name)
 	})
 }
 

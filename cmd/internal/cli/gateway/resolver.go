@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/gateway"
+	"jeton/model/gateway"
 )
 
 const (

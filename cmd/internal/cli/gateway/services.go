@@ -9,11 +9,10 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/gateway"
-	"jeton/internal/requirement"
-	"jeton/internal/resource"
 	"jeton/internal/text/shell"
 	"jeton/internal/text/wildcard"
+	"jeton/model/gateway"
+	"jeton/model/resource"
 )
 
 // matchingServices returns the services that the caller may see, and whose names match one of the
@@ -40,8 +39,8 @@ func matchingServices(ctx context.Context, c *cli.Client, patterns string) (serv
 }
 
 // requiredService returns the record of the service that a requirement names, if there is one.
-func requiredService(ctx context.Context, c *cli.Client, r requirement.Requirement) ([]gateway.Service, error) {
-	i := slices.IndexFunc(r, func(p requirement.Parameter) bool { return p.Name == requirement.Service })
+func requiredService(ctx context.Context, c *cli.Client, r gateway.Requirement) ([]gateway.Service, error) {
+	i := slices.IndexFunc(r, func(p gateway.Parameter) bool { return p.Name == gateway.ParamService })
 	if i < 0 {
 		return nil, nil
 	}

@@ -12,7 +12,7 @@ import (
 	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/forward"
-	"jeton/internal/system/connlimit"
+	"jeton/internal/system/sockets"
 )
 
 // statusHungUp is nginx's status, only for the access log, of a request whose caller has left before the response.
@@ -23,14 +23,14 @@ const statusHungUp = 499
 type entrance struct {
 	guard              *client.Guard
 	trusted            cli.TrustedProxies
-	undecided, unnamed *connlimit.Limiter     // of HTTP/2 requests: before the decision, and passed on without a caller
+	undecided, unnamed *sockets.Limiter       // of HTTP/2 requests: before the decision, and passed on without a caller
 	accessLog          *accessLog             // nil without --access-log
 	serviceURL         atomic.Pointer[string] // of the service's record
 	active             atomic.Int64           // requests that have not been answered and logged
 }
 
 func newEntrance(guard *client.Guard, trusted cli.TrustedProxies, log *accessLog) *entrance {
-	e := &entrance{guard: guard, trusted: trusted, undecided: connlimit.New(maxUndecided), unnamed: connlimit.New(maxStrangers), accessLog: log}
+	e := &entrance{guard: guard, trusted: trusted, undecided: sockets.NewLimiter(maxUndecided), unnamed: sockets.NewLimiter(maxStrangers), accessLog: log}
 	e.serviceURL.Store(new(string))
 	return e
 }
@@ -105,7 +105,7 @@ type exchange struct {
 	conn     *conn
 	origin   origin
 
-	place  *connlimit.Place   // nil with HTTP/1
+	place  *sockets.Place     // nil with HTTP/1
 	cancel context.CancelFunc // likewise
 
 	caller     string
@@ -121,7 +121,7 @@ func (x *exchange) secrets() secrets {
 }
 
 // countIn gives an HTTP/2 request a place, and ends it if it is pushed out.
-func (x *exchange) countIn(limiter *connlimit.Limiter) {
+func (x *exchange) countIn(limiter *sockets.Limiter) {
 	x.place = limiter.Enter(x.conn.place.Source(), func() {
 		if x.cancel(); !x.conn.hasCaller.Load() {
 			_ = x.conn.socket.Close()

@@ -17,7 +17,7 @@ import (
 	"jeton/cmd/internal/forward"
 	"jeton/internal/text/shell"
 	"jeton/internal/text/spelling"
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 type options struct {

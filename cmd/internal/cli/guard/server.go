@@ -15,8 +15,8 @@ import (
 	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/forward"
-	"jeton/internal/system/connlimit"
 	"jeton/internal/system/machine"
+	"jeton/internal/system/sockets"
 )
 
 const (
@@ -50,7 +50,7 @@ func serve(on machine.Machine, server *http.Server, at forward.Address, trusted 
 	if err != nil {
 		return "", err
 	}
-	l := listener{tcp, connlimit.New(maxStrangers), server.TLSConfig, trusted}
+	l := listener{tcp, sockets.NewLimiter(maxStrangers), server.TLSConfig, trusted}
 	go func() { _ = server.Serve(l) }()
 	return tcp.Addr().String(), nil
 }
@@ -58,7 +58,7 @@ func serve(on machine.Machine, server *http.Server, at forward.Address, trusted 
 // listener adds TLS by itself, so that a windowConn can lie above it. net/http then recognizes HTTP/2 by its preface.
 type listener struct {
 	net.Listener
-	strangers *connlimit.Limiter
+	strangers *sockets.Limiter
 	tls       *tls.Config // nil without TLS
 	trusted   cli.TrustedProxies
 }
@@ -90,7 +90,7 @@ type conn struct {
 	socket    *forward.Conn // below TLS
 	secure    bool
 	shared    bool // it comes from a trusted proxy
-	place     *connlimit.Place
+	place     *sockets.Place
 	hasCaller atomic.Bool
 }
 

@@ -13,7 +13,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/httpapi/response"
 	"jeton/internal/system/localfile"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // UpdateAddresses adds the addresses of new members to the directory, drops those of removed members, and reports

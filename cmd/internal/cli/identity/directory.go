@@ -12,7 +12,7 @@ import (
 	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // attemptPrefix begins the name of a file that belongs to one enrollment string. It has the token's value from before

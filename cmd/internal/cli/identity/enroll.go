@@ -15,7 +15,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/httpapi/response"
 	"jeton/internal/text/shell"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 type options struct {

@@ -17,7 +17,7 @@ import (
 	"jeton/client/dnscache"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // The files of a directory. The packaged units recognize one by its urlFile.

@@ -5,8 +5,7 @@ import (
 	"os"
 
 	"jeton/cmd/internal/cli"
-	"jeton/cmd/internal/cli/paste"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // readString reads an enrollment string from the terminal, or from all of stdin.
@@ -21,7 +20,7 @@ func readString(p *cli.Program) (token.Enrollment, error) {
 // readText need not decode UTF-16, because token.FindEnrollment skips NUL bytes.
 func readText(p *cli.Program) (string, error) {
 	if in, ok := p.Stdin.(*os.File); ok && cli.IsTerminalIn(in) {
-		return paste.Read(in, p.Stderr, promptAfter)
+		return cli.ReadPaste(in, p.Stderr, promptAfter)
 	}
 	data, err := p.ReadStdin("the enrollment string", cli.MaxSecretFile)
 	if err == nil && len(data) == 0 {

@@ -11,7 +11,7 @@ import (
 	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/httpapi/response"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 const maxResponse = 1 << 20

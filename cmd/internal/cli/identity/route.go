@@ -13,7 +13,7 @@ import (
 
 	"jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // A node knows only its members' addresses and its own CA. The person who creates a string also knows an address

@@ -10,7 +10,7 @@ import (
 
 	"jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/person"
+	"jeton/model/person"
 )
 
 // me is the person for whom a proxy runs with --as-me.

@@ -15,7 +15,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/identity"
 	"jeton/cmd/internal/forward"
-	jetontoken "jeton/security/token"
+	jetontoken "jeton/model/token"
 )
 
 type options struct {

@@ -14,9 +14,9 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/resource"
-	"jeton/security/account"
-	"jeton/security/trust"
+	"jeton/model/account"
+	"jeton/model/resource"
+	"jeton/model/trust"
 )
 
 func accountCommand(g *group) *cobra.Command {

@@ -9,8 +9,8 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/finding"
 	"jeton/internal/text/bytesize"
+	"jeton/ops/finding"
 )
 
 // BudgetCommand returns the command that shows the usage of budgets.

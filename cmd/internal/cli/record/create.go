@@ -12,8 +12,8 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/errcode"
-	"jeton/internal/resource"
+	"jeton/internal/codes"
+	"jeton/model/resource"
 )
 
 // creation has what is special about the commands create and update of a kind. All of it is optional.
@@ -181,7 +181,7 @@ func update(ctx context.Context, c *cli.Client, kind jetonclient.Kind, name stri
 		return result, refused
 	case errors.Is(err, jetonclient.ErrConflict):
 		return result, cli.Conflict.Errorf("other clients keep changing %s %s, so this command changed nothing; run it again", noun(kind), cli.Visible(name))
-	case cli.HasCode(err, errcode.LeftoverTokens):
+	case cli.HasCode(err, codes.LeftoverTokens):
 		return result, fmt.Errorf("%w\n%s", c.Explained(err), c.LeftoverAdvice(name))
 	}
 	return result, c.Explained(err)

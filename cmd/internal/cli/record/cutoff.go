@@ -10,7 +10,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // asking adds --yes to a command that calls confirmChange.

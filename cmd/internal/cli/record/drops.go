@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/resource"
-	"jeton/internal/rolemapping"
 	"jeton/internal/text/shell"
+	"jeton/model/resource"
+	"jeton/model/rolemapping"
 )
 
 // Lists has the values of a record's lists, by the names that a warning gives those lists.

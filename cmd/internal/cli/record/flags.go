@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/resource"
 	"jeton/internal/system/localfile"
 	"jeton/internal/text/timevalue"
-	"jeton/security/trust"
+	"jeton/model/resource"
+	"jeton/model/trust"
 )
 
 // fieldFlags are the flags of a kind's fields.

@@ -8,7 +8,7 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/text/timevalue"
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // GuardCount counts the guards at all nodes but the missing ones.

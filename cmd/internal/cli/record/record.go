@@ -12,7 +12,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // special has the kinds whose commands differ from those of plainCommand.

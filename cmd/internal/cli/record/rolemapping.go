@@ -8,8 +8,8 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/resource"
-	"jeton/internal/rolemapping"
+	"jeton/model/resource"
+	"jeton/model/rolemapping"
 )
 
 func roleMappingCommand(g *group) *cobra.Command {

@@ -18,10 +18,9 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/resource"
-	"jeton/internal/servicelint"
 	"jeton/internal/text/timevalue"
-	"jeton/security/service"
+	"jeton/model/resource"
+	"jeton/model/service"
 )
 
 func serviceCommand(g *group) *cobra.Command {
@@ -149,7 +148,7 @@ func changeRules(settings resource.Body, added rulesFlag, removed []string) erro
 func serviceListCommand(g *group) *cobra.Command {
 	row := func(s assessedService) []string {
 		mode := s.value.Mode
-		if mode != service.Observe && servicelint.Unprotected(s.value) {
+		if mode != service.Observe && service.Unprotected(s.value) {
 			mode += ",not-protected" // one word, for scripts that split the row
 		}
 		return []string{s.Name, mode, strconv.Itoa(len(s.value.Allow)), s.value.URL, s.value.Upstream, s.value.Description, string(s.status.State)}
@@ -169,7 +168,7 @@ func serviceShowCommand(g *group) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		g.warn(servicelint.Warnings(s.value))
+		g.warn(service.Warnings(s.value))
 		facts := g.serviceFacts(ctx, c, s, true)
 		if facts.Guards.MissingNodes != nil { // a finding says so
 			g.p.MarkLimited()
@@ -182,7 +181,7 @@ func serviceShowCommand(g *group) *cobra.Command {
 			lines := cli.Details{{"name", name}, {"mode", s.value.Mode}, {"state", string(status.State)}}
 			if s.value.Mode == service.Observe {
 				lines[1][1] += ": not protected, every request passes"
-			} else if path := servicelint.OpenPath(s.value); path != "" {
+			} else if path := service.OpenPath(s.value); path != "" {
 				lines[1][1] += ": not protected, the public path " + path + " covers everything below it"
 			}
 			return cmp.Or(append(lines, fieldDetails(g.kind, s.JSON, "mode", "allow")...).Write(w), writeRules(w, s.value.Allow), status.writeGuards(w))

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 func serviceRulesCommand(g *group) *cobra.Command {

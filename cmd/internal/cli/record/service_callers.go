@@ -12,8 +12,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/servicelint"
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 func serviceCallersCommand(g *group) *cobra.Command {
@@ -42,7 +41,7 @@ func serviceCallersCommand(g *group) *cobra.Command {
 			} else if s.value.Challenge != "" {
 				fmt.Fprintln(w, "Calls with no_credential are normal here: clients such as git send their token only after a 401.")
 			}
-			if servicelint.OpenPath(s.value) != "" {
+			if service.OpenPath(s.value) != "" {
 				fmt.Fprintln(w, "All paths are public, so the service is not protected, and its calls are not counted.")
 			}
 			if len(all.UnusedRules) > 0 {

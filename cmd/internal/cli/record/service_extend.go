@@ -11,8 +11,8 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/resource"
 	"jeton/internal/text/timevalue"
+	"jeton/model/resource"
 )
 
 func serviceExtendCommand(g *group) *cobra.Command {

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
-	"jeton/security/service"
+	"jeton/model/service"
 )
 
 // onServices returns a command whose optional argument selects services, as the argument of a list does.

@@ -9,10 +9,9 @@ import (
 	"time"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/resource"
-	"jeton/internal/text/levenshtein"
 	"jeton/internal/text/spelling"
 	"jeton/internal/text/timevalue"
+	"jeton/model/resource"
 )
 
 // rulesFlag is the value of --rule. Only the node checks the lists of a rule.
@@ -118,7 +117,7 @@ func ruleKeyFault(key string) string {
 		return "write no space around ="
 	case meant == key:
 		return ""
-	case levenshtein.Negations(key) > 0:
+	case spelling.Negations(key) > 0:
 		return spelling.NoNegations
 	case meant != "":
 		return fmt.Sprintf("%q is not a key; did you mean %s=?", key, meant)

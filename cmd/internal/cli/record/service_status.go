@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/finding"
-	"jeton/security/service"
+	"jeton/model/service"
+	"jeton/ops/finding"
 )
 
 // assessedService is the output of service list and service show.

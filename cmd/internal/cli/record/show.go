@@ -14,7 +14,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/resource"
+	"jeton/model/resource"
 )
 
 // shown is a record as a node describes it. Its JSON is that of the node, so it has the fields that

@@ -9,8 +9,8 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/resource"
-	"jeton/security/trust"
+	"jeton/model/resource"
+	"jeton/model/trust"
 )
 
 func trustWriteCommand(g *group, verb Verb) *cobra.Command {

@@ -14,7 +14,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/security/trust"
+	"jeton/model/trust"
 )
 
 func trustExplainCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {

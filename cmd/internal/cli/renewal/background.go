@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"jeton/client"
-	"jeton/security/token"
-	"jeton/security/workload"
+	"jeton/model/token"
+	"jeton/model/workload"
 )
 
 const (

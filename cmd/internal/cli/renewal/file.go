@@ -12,7 +12,7 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 var errCannotReplace = errors.New("cannot be replaced")

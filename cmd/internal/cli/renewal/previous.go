@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"jeton/internal/system/localfile"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // previousValue is the value that a renewal has replaced. It is only ever used to repeat that renewal.

@@ -20,7 +20,7 @@ import (
 	"jeton/client"
 	"jeton/httpapi/response"
 	"jeton/internal/system/localfile"
-	"jeton/security/token"
+	"jeton/model/token"
 )
 
 // attemptTimeout is shorter than the time for which other processes wait for the lock.

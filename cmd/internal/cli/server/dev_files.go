@@ -11,7 +11,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/apply"
-	"jeton/internal/errcode"
+	"jeton/internal/codes"
 	"jeton/internal/system/localfile"
 )
 
@@ -45,7 +45,7 @@ func applyDevFiles(ctx context.Context, p *cli.Program, files apply.Files) error
 	switch err := files.Apply(ctx, p, c); {
 	case cli.IsStatus(err, http.StatusUnauthorized):
 		return fmt.Errorf("%w; set ELASTIC_PASSWORD to the password that the user elastic has in the cluster of --data", err)
-	case cli.HasCode(err, errcode.UnknownIssuer):
+	case cli.HasCode(err, codes.UnknownIssuer):
 		return fmt.Errorf("%w\nA dev cluster starts empty: add the file that defines it with another -f", err)
 	case err != nil:
 		return err

@@ -11,8 +11,8 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
+	"jeton/model/token"
 	"jeton/node/settings"
-	"jeton/security/token"
 )
 
 func JoinSecretCommand(p *cli.Program) *cobra.Command {

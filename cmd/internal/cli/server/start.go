@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/memory"
+	"jeton/internal/capacity"
 	"jeton/internal/system/localfile"
 	"jeton/internal/text/shell"
 	"jeton/node"
@@ -67,7 +67,7 @@ the file that ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 			}
 			p.TuneCollector(nodeCollector)
 			if p.OwnsProcess && p.Getenv("GOMEMLIMIT") != "off" {
-				memory.FollowLimit()
+				capacity.FollowMemoryLimit()
 			}
 			return runNode(cmd.Context(), options)
 		},

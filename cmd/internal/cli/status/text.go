@@ -10,7 +10,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/tokens"
-	"jeton/internal/finding"
+	"jeton/ops/finding"
 )
 
 const (

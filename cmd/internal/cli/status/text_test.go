@@ -9,8 +9,8 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/tokens"
-	"jeton/internal/finding"
 	"jeton/internal/testing/testkit"
+	"jeton/ops/finding"
 )
 
 // troubled returns a status with that many kinds of findings of each severity.

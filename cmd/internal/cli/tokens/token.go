@@ -14,7 +14,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/finding"
+	"jeton/ops/finding"
 )
 
 func TokenCommand(p *cli.Program) *cobra.Command {

@@ -10,8 +10,8 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/identity"
-	"jeton/internal/errcode"
-	"jeton/internal/fleet"
+	"jeton/internal/codes"
+	"jeton/protect/fleet"
 )
 
 // enrollFlags make create and rotate print an enrollment string instead of a secret.
@@ -38,7 +38,7 @@ func (e *enrollFlags) issue(ctx context.Context, c *cli.Client, request func(wit
 	case !e.wanted && e.within != "":
 		return token, cli.UsageErrorf("--enroll-within needs --enroll")
 	case !e.wanted:
-		if token, err = request(0); cli.HasCode(err, errcode.ExpiryRequired) {
+		if token, err = request(0); cli.HasCode(err, codes.ExpiryRequired) {
 			err = errors.New("a renewable token must expire: add --expires with the lifetime of each secret, such as --expires 30d")
 		}
 		return token, err

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/remedy"
+	"jeton/model/remedy"
 )
 
 // rotateCommand returns the command that gives the token a new value that works. That of an enrolled token, or with

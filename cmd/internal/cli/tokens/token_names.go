@@ -17,8 +17,8 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
-	"jeton/security/keyfile"
-	"jeton/security/token"
+	"jeton/model/keyfile"
+	"jeton/model/token"
 )
 
 // orByNames gives the command revoke a further form, which takes a list of tokens.

@@ -18,8 +18,8 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/text/timevalue"
-	"jeton/security/keyfile"
-	"jeton/security/token"
+	"jeton/model/keyfile"
+	"jeton/model/token"
 )
 
 // nameList has distinct names of the form ACCOUNT/NAME, and the first line of each.

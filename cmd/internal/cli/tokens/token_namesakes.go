@@ -9,7 +9,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/remedy"
+	"jeton/model/remedy"
 )
 
 // The cluster does not know the nodes' file tokens, so a file token can have the name of a replicated token. A

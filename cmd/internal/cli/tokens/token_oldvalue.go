@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/finding"
+	"jeton/ops/finding"
 )
 
 // warnOfPreviousSecrets names the tokens whose previous secret is still in use, and those that a second holder has tried to renew.

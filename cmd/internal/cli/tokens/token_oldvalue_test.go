@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/finding"
+	"jeton/ops/finding"
 )
 
 func TestExpiredTokensDoNotHideAStolenToken(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/finding"
+	"jeton/ops/finding"
 )
 
 func tokenShowCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {

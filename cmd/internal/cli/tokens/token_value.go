@@ -13,8 +13,8 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/system/localfile"
-	"jeton/security/keyfile"
-	"jeton/security/token"
+	"jeton/model/keyfile"
+	"jeton/model/token"
 )
 
 // orByValue gives the command inspect or revoke a second form, which takes a token's value instead

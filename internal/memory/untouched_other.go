@@ -1,6 +1,0 @@
-//go:build !linux
-
-package memory
-
-// release does nothing: only Linux has a call that makes the pages zero and free at once.
-func release([]byte) {}

@@ -1,2 +1,0 @@
-// Package tcpwatch notices that the machine at the other end of a TCP connection has vanished.
-package tcpwatch

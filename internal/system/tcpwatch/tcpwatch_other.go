@@ -1,8 +1,0 @@
-//go:build !linux
-
-package tcpwatch
-
-import "net"
-
-// FailIfVanished leaves it to the operating system when to stop retransmitting.
-func FailIfVanished(net.Conn, func()) (stop func()) { return func() {} }
