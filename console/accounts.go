@@ -9,12 +9,15 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/auth"
 	"jeton/internal/codes"
 	"jeton/model/account"
 	"jeton/model/remedy"
 	"jeton/model/resource"
 	"jeton/model/service"
-	"jeton/security"
+	"jeton/store/records"
+	"jeton/store/tokens"
+	"jeton/store/trusts"
 )
 
 // accountEditor leaves the roles and the switch to changeAccount. An account's page offers the form
@@ -29,9 +32,9 @@ var accountEditor = &editor{
 
 // accountRow is a service account in the list.
 type accountRow struct {
-	security.ServiceAccount
-	security.TokenUse // its LastUsed includes the trusts
-	Trusts            int
+	records.ServiceAccount
+	tokens.TokenUse // its LastUsed includes the trusts
+	Trusts          int
 }
 
 func (c *console) accounts(r *request) (view, error) {
@@ -42,7 +45,7 @@ func (c *console) accounts(r *request) (view, error) {
 		Record        record
 		pager
 	}{Record: accountEditor.blank(), pager: pagerOf(r, "accounts")}
-	found, err := c.Security.SearchServiceAccounts(r.Context(), r.who, data.search())
+	found, err := c.Store.Records.SearchServiceAccounts(r.Context(), r.who, data.search())
 	if err != nil {
 		return view{}, err
 	}
@@ -62,17 +65,17 @@ func (c *console) accounts(r *request) (view, error) {
 }
 
 // accountRows adds to the accounts what the caller may see of their credentials.
-func (c *console) accountRows(r *request, accounts []security.ServiceAccount) ([]accountRow, error) {
+func (c *console) accountRows(r *request, accounts []records.ServiceAccount) ([]accountRow, error) {
 	rows, principals := make([]accountRow, len(accounts)), make([]string, len(accounts))
 	for i, a := range accounts {
 		principals[i] = a.Principal
 	}
-	uses, err := c.Security.TokenUsesOf(r.Context(), r.who, principals)
-	if err != nil && as[*security.PermissionError](err) == nil {
+	uses, err := c.Store.Tokens.TokenUsesOf(r.Context(), r.who, principals)
+	if err != nil && as[*auth.PermissionError](err) == nil {
 		return nil, err
 	}
-	trusts, err := c.Security.Trusts(r.Context(), r.who, security.TrustFilter{})
-	if err != nil && as[*security.PermissionError](err) == nil {
+	trusts, err := c.Store.Trusts.Trusts(r.Context(), r.who, trusts.TrustFilter{})
+	if err != nil && as[*auth.PermissionError](err) == nil {
 		return nil, err
 	}
 	rowOf := map[string]*accountRow{}
@@ -93,7 +96,7 @@ func (c *console) delegations(r *request) (list []account.Delegation, err error)
 	if r.who.May(account.ActionPutServiceAccount) || !r.may(account.ActionPutServiceAccount) {
 		return nil, nil
 	}
-	privileges, err := c.Security.UserPrivileges(r.Context(), r.who)
+	privileges, err := c.Store.Users.UserPrivileges(r.Context(), r.who)
 	for _, global := range privileges.Global {
 		if d, ok := (account.Descriptor{Global: global}).Delegation(); ok {
 			list = append(list, d)
@@ -113,18 +116,18 @@ func (c *console) createAccount(r *request) (done, error) {
 	if err = cmp.Or(err, rolesErr); err != nil {
 		return done{}, err
 	}
-	ctx, err := c.Security.IfAsNow(r.Context(), resource.Accounts, principal)
+	ctx, err := c.Store.Records.IfAsNow(r.Context(), resource.Accounts, principal)
 	if err != nil {
 		return done{}, err
 	}
-	there, err := c.Security.ServiceAccounts(r.Context(), r.who, namespace, service, []string{security.BuiltIn, security.UserManaged})
+	there, err := c.Store.Records.ServiceAccounts(r.Context(), r.who, namespace, service, []string{records.BuiltIn, records.UserManaged})
 	if err == nil && namespace != "" && service != "" && len(there) > 0 {
 		err = inField("account", exists("service account", principal))
 	}
 	if err != nil {
 		return done{}, err
 	}
-	created, _, err := c.Security.Put(ctx, r.who, resource.Accounts, resource.Name{namespace, service}, settings)
+	created, _, err := c.Store.Records.Put(ctx, r.who, resource.Accounts, resource.Name{namespace, service}, settings)
 	if err == nil && !created {
 		err = replaced("service account", principal)
 	}
@@ -136,7 +139,7 @@ func (c *console) createAccount(r *request) (done, error) {
 
 // changeAccount changes the roles of an account, or enables or disables it.
 func (c *console) changeAccount(r *request) (done, error) {
-	ctx, err := c.Security.IfAsNow(r.Context(), resource.Accounts, r.FormValue("account"))
+	ctx, err := c.Store.Records.IfAsNow(r.Context(), resource.Accounts, r.FormValue("account"))
 	if err != nil {
 		return done{}, err
 	}
@@ -147,7 +150,7 @@ func (c *console) changeAccount(r *request) (done, error) {
 	namespace, service, _ := strings.Cut(a.Principal, "/")
 	notice := "Service account " + a.Principal + " was changed."
 	switch {
-	case a.Type != security.UserManaged:
+	case a.Type != records.UserManaged:
 		return done{}, invalid("service account [" + a.Principal + "] is built in and cannot be changed")
 	case !r.PostForm.Has("enabled"):
 		var changed bool
@@ -164,7 +167,7 @@ func (c *console) changeAccount(r *request) (done, error) {
 	if d, err := accountEditor.askToSave(c, r, nil, (*account.Settings)(&a.AccountSettings)); err != nil || d.template != "" {
 		return d, err
 	}
-	created, err := c.Security.PutServiceAccount(ctx, r.who, namespace, service, a.AccountSettings)
+	created, err := c.Store.Records.PutServiceAccount(ctx, r.who, namespace, service, a.AccountSettings)
 	if created {
 		err = &refusal{http.StatusConflict, "somebody else deleted service account [" + a.Principal + "] at the same moment, and this form has created it again. Delete it if it is not needed"}
 	}
@@ -189,8 +192,8 @@ func (c *console) deleteAccount(r *request) (done, error) {
 	principal := r.PostForm.Get("account")
 	namespace, service, _ := strings.Cut(principal, "/")
 	again := "send this form again or run: " + remedy.FinishDeletion(principal).String()
-	found, err := c.Security.DeleteServiceAccount(r.Context(), r.who, namespace, service, true)
-	if errors.Is(outcomeOf(err), security.ErrOutcomeUnknown) {
+	found, err := c.Store.Records.DeleteServiceAccount(r.Context(), r.who, namespace, service, true)
+	if errors.Is(outcomeOf(err), auth.ErrOutcomeUnknown) {
 		return done{}, &interrupted{"Service account " + principal + " may have been deleted.", err, "Its tokens were not deleted. To finish, " + again}
 	}
 	if err != nil {
@@ -217,7 +220,7 @@ func (c *console) deleteAccount(r *request) (done, error) {
 }
 
 func (c *console) deleteTokensOf(r *request, namespace, service string) (deleted int, err error) {
-	all, err := c.Security.Credentials(r.Context(), r.who, namespace, service, false)
+	all, err := c.Store.Tokens.Credentials(r.Context(), r.who, namespace, service, false)
 	if err != nil {
 		return 0, err
 	}
@@ -225,8 +228,8 @@ func (c *console) deleteTokensOf(r *request, namespace, service string) (deleted
 	for t := range all.Tokens {
 		names = append(names, t.Account+"/"+t.Name)
 	}
-	for batch := range slices.Chunk(names, security.MaxDeletedTokens) {
-		_, err := c.Security.DeleteServiceTokens(r.Context(), r.who, batch)
+	for batch := range slices.Chunk(names, tokens.MaxDeletedTokens) {
+		_, err := c.Store.Tokens.DeleteServiceTokens(r.Context(), r.who, batch)
 		if err != nil && deleted > 0 && r.Context().Err() != nil { // at the deadline, the error may blame a healthy leader
 			err = &refusal{http.StatusServiceUnavailable, "the time for one request ran out"}
 		}
@@ -239,31 +242,31 @@ func (c *console) deleteTokensOf(r *request, namespace, service string) (deleted
 }
 
 // accountOf returns the account that a request names.
-func (c *console) accountOf(r *request) (security.ServiceAccount, error) {
+func (c *console) accountOf(r *request) (records.ServiceAccount, error) {
 	return c.accountNamed(r, r.FormValue("account"))
 }
 
-func (c *console) accountNamed(r *request, principal string) (security.ServiceAccount, error) {
+func (c *console) accountNamed(r *request, principal string) (records.ServiceAccount, error) {
 	if namespace, service, _ := strings.Cut(principal, "/"); namespace != "" && service != "" {
-		found, err := c.Security.ServiceAccounts(r.Context(), r.who, namespace, service, []string{security.BuiltIn, security.UserManaged})
+		found, err := c.Store.Records.ServiceAccounts(r.Context(), r.who, namespace, service, []string{records.BuiltIn, records.UserManaged})
 		if err != nil || len(found) > 0 {
-			return append(found, security.ServiceAccount{})[0], err
+			return append(found, records.ServiceAccount{})[0], err
 		}
 	}
-	return security.ServiceAccount{}, &security.UnknownAccountError{Principal: principal}
+	return records.ServiceAccount{}, &auth.UnknownAccountError{Principal: principal}
 }
 
 // accountPage is the data of an account's page.
 type accountPage struct {
-	security.ServiceAccount
+	records.ServiceAccount
 	Record    record // only of a user-managed account
 	Tokens    tokenTable
 	Trusts    trustTable
 	Calls     service.AccountCalls
 	Lifetimes []lifetime
 	NewToken  bool // the form for a new token is open
-	Files     []security.FileToken
-	Silent    []security.NodeFailure // nodes that did not list their tokens
+	Files     []tokens.FileToken
+	Silent    []auth.NodeFailure // nodes that did not list their tokens
 }
 
 func (p accountPage) matches() string { return p.Tokens.matches() }
@@ -273,21 +276,21 @@ func (c *console) account(r *request) (view, error) {
 	if err = cmp.Or(err, c.loadRoles(r)); err != nil {
 		return view{}, err
 	}
-	data := accountPage{ServiceAccount: a, Lifetimes: lifetimes(c.Security.MaxTokenLifetime()), NewToken: r.Method == http.MethodGet && r.Form.Has("new")}
+	data := accountPage{ServiceAccount: a, Lifetimes: lifetimes(c.Store.Tokens.MaxTokenLifetime()), NewToken: r.Method == http.MethodGet && r.Form.Has("new")}
 	if data.Tokens, err = c.tokenTable(r, a.Principal); err != nil {
 		return view{}, err
 	}
 	// The page's own parameters are for the tokens, so these links lead to the list of trusts.
 	first := pager{Path: root + "trusts", Page: 1, query: url.Values{"account": {a.Principal}}}
-	if data.Trusts, err = c.trustTable(r, first, security.TrustFilter{Account: a.Principal}); err != nil {
+	if data.Trusts, err = c.trustTable(r, first, trusts.TrustFilter{Account: a.Principal}); err != nil {
 		return view{}, err
 	}
-	if data.Calls, err = c.Security.AccountCalls(r.Context(), r.who, a.Principal); err != nil {
+	if data.Calls, err = c.Protect.AccountCalls(r.Context(), r.who, a.Principal); err != nil {
 		return view{}, err
 	}
-	if a.Type == security.BuiltIn { // files have tokens only of these
+	if a.Type == records.BuiltIn { // files have tokens only of these
 		namespace, service, _ := strings.Cut(a.Principal, "/")
-		found, err := c.Security.Credentials(r.Context(), r.who, namespace, service, true)
+		found, err := c.Store.Tokens.Credentials(r.Context(), r.who, namespace, service, true)
 		if err != nil {
 			return view{}, err
 		}

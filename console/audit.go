@@ -7,10 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"jeton/auth"
 	"jeton/auth/audit"
 	"jeton/internal/text/timevalue"
 	"jeton/model/account"
-	"jeton/security"
+	"jeton/ops"
 )
 
 // auditClass is a kind of events that can be chosen.
@@ -52,24 +53,24 @@ func (c *console) audit(r *request) (view, error) {
 		return data.withBadFilter(r, err)
 	}
 	// A batch takes one row, so a full page may need far more events than it has rows.
-	var found security.AuditResult
+	var found ops.AuditResult
 	var batches [][]audit.Record
 	wanted := data.from() + pageSize + minBatch // the oldest events found may be only the end of a batch
 	for _, q.Limit = range []int{min(wanted, maxAuditEvents), maxAuditEvents} {
-		found, err = c.Security.SearchAudit(r.Context(), r.who, q)
+		found, err = c.Ops.SearchAudit(r.Context(), r.who, q)
 		batches = inBatches(found.Records, q.SkipRoutine && q.Since.IsZero())
 		if len(batches) >= wanted || !found.More || q.Limit == maxAuditEvents {
 			break
 		}
 	}
-	if as[*security.ArgumentError](err) != nil {
+	if as[*auth.ArgumentError](err) != nil {
 		if fieldsIn(err.Error()) == nil { // only the error about a text that is too long names no field
 			err = inField(slices.MaxFunc(textParameters, by(func(field string) int { return len(r.FormValue(field)) })), err)
 		}
 		return data.withBadFilter(r, err)
 	}
 	for _, n := range found.Nodes {
-		if n.Status == security.AuditSearched || n.Status == security.AuditPartial {
+		if n.Status == ops.AuditSearched || n.Status == ops.AuditPartial {
 			name := n.Name
 			if n.CompleteSince != 0 {
 				name += " (since " + time.UnixMilli(n.CompleteSince).UTC().Format(time.DateTime) + " UTC)"
@@ -80,8 +81,8 @@ func (c *console) audit(r *request) (view, error) {
 			data.Problems = append(data.Problems, n.Problem)
 		}
 	}
-	data.Off = !slices.ContainsFunc(found.Nodes, func(n security.AuditNode) bool {
-		return n.Status != security.AuditOff && n.Status != security.AuditRemoved
+	data.Off = !slices.ContainsFunc(found.Nodes, func(n ops.AuditNode) bool {
+		return n.Status != ops.AuditOff && n.Status != ops.AuditRemoved
 	})
 	data.Total, data.Routine = len(batches), q.SkipRoutine
 	data.Notes = slices.DeleteFunc(found.Notes, func(note string) bool { return slices.Contains(data.Problems, note) })

@@ -20,20 +20,24 @@ import (
 	"strings"
 	"time"
 
+	"jeton/auth"
 	"jeton/auth/oidc"
 	"jeton/internal/text/safetext"
 	"jeton/model/account"
 	"jeton/model/resource"
 	"jeton/model/token"
 	"jeton/ops"
-	"jeton/ops/gather"
-	"jeton/security"
+	"jeton/protect"
+	"jeton/store"
+	"jeton/store/records"
 )
 
 // Config is what New needs; all fields but Provider are required.
 type Config struct {
-	Security *security.Service
-	Admin    *ops.Service
+	Auth     *auth.Service
+	Store    *store.Store
+	Protect  *protect.Service
+	Ops      *ops.Service
 	Rates    *Rates
 	URL      string // of this node, for the commands that pages show
 	Logger   *slog.Logger
@@ -49,7 +53,7 @@ type console struct {
 	Config
 	pages  pageTemplates
 	routes []route
-	scans  gather.SharedScans
+	scans  ops.SharedScans
 }
 
 // root is the path of the first page.
@@ -225,7 +229,7 @@ func (rt *route) path() string { return root + strings.TrimSuffix(rt.name, "{$}"
 type request struct {
 	*http.Request
 	w       http.ResponseWriter
-	who     security.Identity
+	who     auth.Identity
 	session token.Secret
 	now     time.Time // when the request began
 	roles   []string  // that the caller can choose from, sorted; see loadRoles
@@ -234,7 +238,7 @@ type request struct {
 	badFilter error
 
 	namesakes namesakes
-	accounts  map[string]security.ServiceAccount // see loadAccount
+	accounts  map[string]records.ServiceAccount // see loadAccount
 }
 
 // serve answers a request: it authenticates the session before it reads the form.
@@ -256,7 +260,7 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 		c.write(w, r, rt, view{}, err)
 		return
 	}
-	ctx, report := security.WithReport(hr.Context())
+	ctx, report := auth.WithReport(hr.Context())
 	r.Request = r.WithContext(ctx)
 	d, err := c.carryOut(r, rt)
 	if _, revoked := report.Confirmation(); !revoked && (isGone(err) || err == nil && d.next != "") {
@@ -306,7 +310,7 @@ func (c *console) write(w http.ResponseWriter, r *request, rt *route, v view, er
 		l.refused = refused(rt.name, r.PostForm, err, status, l.Error)
 		if v.template == "" {
 			v.template, l.Title = "error", http.StatusText(status)
-			if errors.Is(err, security.ErrOutcomeUnknown) {
+			if errors.Is(err, auth.ErrOutcomeUnknown) {
 				l.Title = "Outcome unknown"
 			}
 		}

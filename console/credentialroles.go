@@ -3,8 +3,9 @@ package console
 import (
 	"slices"
 
+	"jeton/auth"
 	"jeton/model/account"
-	"jeton/security"
+	"jeton/store/records"
 )
 
 // maxShownRoles keeps a list of credentials from growing with the roles of their accounts.
@@ -16,11 +17,11 @@ func (c *console) loadAccount(r *request, principal string) error {
 		return nil
 	}
 	a, err := c.accountNamed(r, principal)
-	if err != nil && as[*security.UnknownAccountError](err) == nil { // the tokens of a deleted account have no roles
+	if err != nil && as[*auth.UnknownAccountError](err) == nil { // the tokens of a deleted account have no roles
 		return err
 	}
 	if r.accounts == nil {
-		r.accounts = map[string]security.ServiceAccount{}
+		r.accounts = map[string]records.ServiceAccount{}
 	}
 	r.accounts[principal] = a
 	return c.loadRoles(r)
@@ -39,7 +40,7 @@ type credentialRoles struct {
 // RolesOf returns the roles that a credential of an account has now. limit is nil unless the credential is down-scoped.
 func (l layout) RolesOf(principal string, limit []string) credentialRoles {
 	a, known := l.r.accounts[principal]
-	has := credentialRoles{Roles: limit, Limited: limit != nil, BuiltIn: a.Type == security.BuiltIn, Unknown: !known}
+	has := credentialRoles{Roles: limit, Limited: limit != nil, BuiltIn: a.Type == records.BuiltIn, Unknown: !known}
 	if held := sorted(a.Roles); known && limit == nil {
 		has.Roles = held
 	} else if known {

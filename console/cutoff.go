@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"jeton/model/resource"
-	"jeton/security"
+	"jeton/store/records"
 )
 
 // cutOff returns whom a change would cut off from a service, as sentences. nil settings delete the record.
@@ -14,11 +14,11 @@ func (c *console) cutOff(r *request, kind *resource.Kind, name string, settings 
 	if kind != resource.Services && kind != resource.Accounts {
 		return nil, nil
 	}
-	rehearsal, err := c.Security.Rehearse(r.Context(), r.who)
+	rehearsal, err := c.Store.Records.Rehearse(r.Context(), r.who)
 	if err != nil {
 		return nil, err
 	}
-	var v security.Verdict
+	var v records.Verdict
 	if settings == nil {
 		v = rehearsal.Delete(r.Context(), kind, kind.Split(name))
 	} else {

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/auth"
 	"jeton/model/resource"
-	"jeton/security"
 )
 
 // editor creates, changes and deletes the records of a kind. A kind that has nothing special needs
@@ -73,8 +73,8 @@ func (e *editor) stored(c *console, r *request) (record, error) {
 	if e.Owned() && !r.who.MayOn(e.Actions().Get, e.Owner(name)) {
 		return record{}, absent(e.Noun(), name.String())
 	}
-	found, err := c.Security.Records(r.Context(), r.who, e.Kind, name)
-	if as[*security.NotFoundError](err) != nil {
+	found, err := c.Store.Records.Records(r.Context(), r.who, e.Kind, name)
+	if as[*auth.NotFoundError](err) != nil {
 		err = absent(e.Noun(), name.String())
 	}
 	if err != nil {
@@ -109,7 +109,7 @@ func (e *editor) entered(r *request, body resource.Body) (resource.Settings, err
 // save stores the settings, under the condition that ctx has.
 func (e *editor) save(ctx context.Context, c *console, r *request, settings resource.Settings, result string) (done, error) {
 	name := e.nameIn(r)
-	_, warnings, err := c.Security.Put(ctx, r.who, e.Kind, name, settings)
+	_, warnings, err := c.Store.Records.Put(ctx, r.who, e.Kind, name, settings)
 	notice := capital(e.Noun()) + " " + name.String() + " was " + result + "."
 	if _, warns := settings.(resource.Warner); !warns && e.Kind != resource.Trusts { // their pages always show the warnings
 		for _, warning := range warnings {
@@ -124,8 +124,8 @@ func (e *editor) create(c *console, r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	d, err := e.save(security.IfAbsent(r.Context()), c, r, settings, "created")
-	if errors.Is(err, security.ErrPreconditionFailed) {
+	d, err := e.save(auth.IfAbsent(r.Context()), c, r, settings, "created")
+	if errors.Is(err, auth.ErrPreconditionFailed) {
 		err = inField(e.Name, exists(e.Noun(), e.nameIn(r).String()))
 	}
 	return d, err
@@ -144,7 +144,7 @@ func (e *editor) change(c *console, r *request) (done, error) {
 	if d, err := e.askToSave(c, r, rec.Settings, settings); err != nil || d.template != "" {
 		return d, err
 	}
-	return e.save(security.IfMatch(r.Context(), rec.ETag), c, r, settings, "saved")
+	return e.save(auth.IfMatch(r.Context(), rec.ETag), c, r, settings, "saved")
 }
 
 // question asks whether to delete a record.
@@ -170,7 +170,7 @@ func (e *editor) delete(c *console, r *request) (done, error) { return e.remove(
 // remove deletes a record, and leads on to its parent or its list.
 func (e *editor) remove(c *console, r *request, force bool) (done, error) {
 	name := e.nameIn(r)
-	found, err := c.Security.Delete(r.Context(), r.who, e.Kind, name, force)
+	found, err := c.Store.Records.Delete(r.Context(), r.who, e.Kind, name, force)
 	if err == nil && !found {
 		err = absent(e.Noun(), name.String())
 	}

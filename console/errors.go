@@ -6,10 +6,12 @@ import (
 	"net/http"
 	"strings"
 
+	"jeton/auth"
 	"jeton/internal/capacity"
 	"jeton/internal/text/safetext"
 	"jeton/model/account"
-	"jeton/security"
+	"jeton/store/oauth"
+	"jeton/store/tokens"
 )
 
 var errNoPage = errors.New("there is no such page")
@@ -50,8 +52,8 @@ func (e *interrupted) Unwrap() error { return e.err }
 
 // outcomeOf returns the error of a change. A change that ran out of time may have happened.
 func outcomeOf(err error) error {
-	if errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, security.ErrNoLeader) {
-		return errors.Join(err, security.ErrOutcomeUnknown)
+	if errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, auth.ErrNoLeader) {
+		return errors.Join(err, auth.ErrOutcomeUnknown)
 	}
 	return err
 }
@@ -71,26 +73,26 @@ func (c *console) explain(ctx context.Context, err error) (status int, text stri
 		return http.StatusNotFound, sentence(err)
 	case errors.Is(err, errForm):
 		return http.StatusForbidden, "This form was not sent from the page that you are signed in to. Nothing was changed. Go back, reload the page and try again."
-	case errors.Is(err, security.ErrOutcomeUnknown):
+	case errors.Is(err, auth.ErrOutcomeUnknown):
 		return http.StatusInternalServerError, "It is not known whether that has happened: the cluster did not confirm it in time. Look at the list before you try again."
-	case errors.Is(err, security.ErrNoLeader), errors.Is(err, context.DeadlineExceeded):
+	case errors.Is(err, auth.ErrNoLeader), errors.Is(err, context.DeadlineExceeded):
 		return http.StatusServiceUnavailable, "This node cannot reach a leader, so it can check no session and change nothing. Try again in a moment. If that does not help, /readyz at this node says which nodes do not answer."
-	case errors.Is(err, security.ErrOverloaded), errors.Is(err, security.ErrNotMember), as[*capacity.DiskError](err) != nil, as[*capacity.MemoryError](err) != nil:
+	case errors.Is(err, auth.ErrOverloaded), errors.Is(err, auth.ErrNotMember), as[*capacity.DiskError](err) != nil, as[*capacity.MemoryError](err) != nil:
 		return http.StatusServiceUnavailable, sentence(err)
-	case errors.Is(err, security.ErrPreconditionFailed):
+	case errors.Is(err, auth.ErrPreconditionFailed):
 		return http.StatusConflict, "Somebody else made a change at the same moment, so yours was not saved. Compare the page with what you entered, and send the form again."
-	case errors.Is(err, security.ErrTooLarge):
+	case errors.Is(err, auth.ErrTooLarge):
 		return http.StatusRequestEntityTooLarge, sentence(err)
-	case as[*security.AuthenticationError](err) != nil: // revoked while the form was carried out
+	case as[*auth.AuthenticationError](err) != nil: // revoked while the form was carried out
 		return http.StatusUnauthorized, "Your session has ended. Sign in, and try again."
 	}
-	if failed := as[*security.FetchError](err); failed != nil {
+	if failed := as[*auth.FetchError](err); failed != nil {
 		return http.StatusConflict, sentence(failed) // a proxy might replace the page of a 502
 	}
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return http.StatusRequestEntityTooLarge, "The form is too large. Nothing was changed. Enter shorter texts, or select less at once."
 	}
-	if denied, ok := errors.AsType[*security.PermissionError](err); ok {
+	if denied, ok := errors.AsType[*auth.PermissionError](err); ok {
 		text := "You may not do that."
 		if denied.Outside != "" {
 			text += " Your identity is limited: " + safetext.Redact(denied.Outside) + "."
@@ -100,7 +102,7 @@ func (c *console) explain(ctx context.Context, err error) (status int, text stri
 		}
 		return http.StatusForbidden, text
 	}
-	if refused, ok := errors.AsType[*security.GrantError](err); ok { // its code is for OAuth clients
+	if refused, ok := errors.AsType[*oauth.GrantError](err); ok { // its code is for OAuth clients
 		return http.StatusBadRequest, sentence(errors.New(refused.Description))
 	}
 	if known := badRequest(err); known != nil {
@@ -113,9 +115,9 @@ func (c *console) explain(ctx context.Context, err error) (status int, text stri
 // badRequest returns the part of the error that is written for the caller, or nil.
 func badRequest(err error) error {
 	for _, find := range []func(error) error{
-		as[*security.ValidationError], as[*security.ArgumentError], as[*security.TokenNameError], as[*security.EmptyPathError],
-		as[*security.UnknownAccountError], as[*security.TokenUnknownError], as[*security.TokenExistsError], as[*security.TLSRequiredError],
-		as[*security.UpgradeError], as[*account.DescriptorError], as[*security.NotFoundError], as[*security.NameInFileError],
+		as[*auth.ValidationError], as[*auth.ArgumentError], as[*auth.TokenNameError], as[*auth.EmptyPathError],
+		as[*auth.UnknownAccountError], as[*tokens.TokenUnknownError], as[*tokens.TokenExistsError], as[*auth.TLSRequiredError],
+		as[*auth.UpgradeError], as[*account.DescriptorError], as[*auth.NotFoundError], as[*auth.NameInFileError],
 	} {
 		if known := find(err); known != nil {
 			return known

@@ -6,12 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/security"
+	"jeton/auth"
 )
 
 func TestAChangeThatMayHaveHappenedIsNotShownAsFailed(t *testing.T) {
 	for _, err := range []error{
-		security.ErrOutcomeUnknown,
+		auth.ErrOutcomeUnknown,
 		context.DeadlineExceeded,
 		&interrupted{"Revoked 1 of 2 tokens.", context.DeadlineExceeded, "Revoke them again."},
 	} {

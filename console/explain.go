@@ -3,9 +3,9 @@ package console
 import (
 	"strings"
 
+	"jeton/auth"
 	"jeton/model/token"
 	"jeton/model/trust"
-	"jeton/security"
 )
 
 // explanation is the data of the page that compares a JWT with the trusts. It never has the JWT.
@@ -20,14 +20,14 @@ func (c *console) explainForm(r *request) (view, error) {
 
 func (c *console) explainJWT(r *request) (done, error) {
 	d, err := c.explained(r, token.Pasted(r.text("jwt")), r.text("account"))
-	if as[*security.ArgumentError](err) != nil {
+	if as[*auth.ArgumentError](err) != nil {
 		err = inField("jwt", err)
 	}
 	return d, err
 }
 
 func (c *console) explained(r *request, jwt token.Secret, principal string) (done, error) {
-	e, err := c.Security.ExplainJWT(r.Context(), r.who, security.Assertion{JWT: jwt, Account: principal})
+	e, err := c.Store.Trusts.ExplainJWT(r.Context(), r.who, auth.Assertion{JWT: jwt, Account: principal})
 	return done{view: view{"explain", "Explain a JWT", explanation{principal, &e}}}, err
 }
 

@@ -30,7 +30,7 @@ func (c *console) fileTokenWarning(r *request, names []string) string {
 		}
 	}
 	for _, principal := range accounts {
-		found, err := c.Security.Credentials(r.Context(), r.who, path.Dir(principal), path.Base(principal), true)
+		found, err := c.Store.Tokens.Credentials(r.Context(), r.who, path.Dir(principal), path.Base(principal), true)
 		if err != nil {
 			return " Warning: the nodes' files were not checked, and may have a file token with the same name. Look at the account's page."
 		}

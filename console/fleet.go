@@ -47,7 +47,7 @@ func processesOf(instances []fleet.Instance) (rows []process) {
 }
 
 func (c *console) fleet(r *request) (view, error) {
-	list, err := c.Security.ListFleet(r.Context(), r.who)
+	list, err := c.Protect.ListFleet(r.Context(), r.who)
 	t := fleetTable{List: list, Attention: withoutLinksTo("fleet", c.assess(finding.Facts{Fleet: list}).Findings), pager: pagerOf(r, "fleet")}
 	show := r.FormValue("show")
 	rows := slices.DeleteFunc(slices.Clone(list.Instances), func(i fleet.Instance) bool {
@@ -67,7 +67,7 @@ func (c *console) fleet(r *request) (view, error) {
 }
 
 func (c *console) askForget(r *request) (question, error) {
-	list, err := c.Security.ListFleet(r.Context(), r.who)
+	list, err := c.Protect.ListFleet(r.Context(), r.who)
 	i, found := list.Find(r.text("id"))
 	if err == nil && !found {
 		err = absent("instance", r.text("id"))
@@ -81,7 +81,7 @@ func (c *console) askForget(r *request) (question, error) {
 }
 
 func (c *console) forget(r *request) (done, error) {
-	forgotten, err := c.Security.ForgetInstance(r.Context(), r.who, r.text("id"))
+	forgotten, err := c.Protect.ForgetInstance(r.Context(), r.who, r.text("id"))
 	if refused, ok := errors.AsType[*fleet.Refusal](err); ok {
 		return done{}, &refusal{http.StatusConflict, refused.Reason}
 	}

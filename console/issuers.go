@@ -7,7 +7,7 @@ import (
 
 	"jeton/model/resource"
 	"jeton/model/trust"
-	"jeton/security"
+	"jeton/store/trusts"
 )
 
 var issuerEditor = &editor{
@@ -50,8 +50,8 @@ func (i issuerRow) Meaning() string {
 	}[i.Keys.State]
 }
 
-func (c *console) issuerRows(r *request, f security.IssuerFilter) (rows []issuerRow, err error) {
-	found, err := c.Security.Issuers(r.Context(), r.who, f)
+func (c *console) issuerRows(r *request, f trusts.IssuerFilter) (rows []issuerRow, err error) {
+	found, err := c.Store.Trusts.Issuers(r.Context(), r.who, f)
 	for _, i := range found {
 		rows = append(rows, issuerRow{i})
 	}
@@ -66,7 +66,7 @@ func (c *console) issuers(r *request) (view, error) {
 		Record  record
 		pager
 	}{Record: issuerEditor.blank(), pager: pagerOf(r, "issuers")}
-	f := security.IssuerFilter{UnusedFor: unusedFor(r)}
+	f := trusts.IssuerFilter{UnusedFor: unusedFor(r)}
 	rows, err := c.issuerRows(r, f)
 	rows = slices.DeleteFunc(rows, func(i issuerRow) bool { return !strings.Contains(i.Name+" "+i.URL, data.Text) })
 	data.Rows = pageOf(&data.pager, rows, orders[issuerRow]{
@@ -83,14 +83,14 @@ func (c *console) issuer(r *request) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	found, err := c.issuerRows(r, security.IssuerFilter{Name: rec.Name})
+	found, err := c.issuerRows(r, trusts.IssuerFilter{Name: rec.Name})
 	if len(found) == 0 {
 		return view{}, cmp.Or(err, absent("issuer", rec.Name))
 	}
 	if found[0].InCluster() {
 		rec.values.Del("private") // the preset gave that consent, and only for the API server
 	}
-	trusts, err := c.trustTable(r, pagerOf(r, "issuer", "issuer"), security.TrustFilter{Issuer: rec.Name})
+	trusts, err := c.trustTable(r, pagerOf(r, "issuer", "issuer"), trusts.TrustFilter{Issuer: rec.Name})
 	return view{"issuer", rec.Name, struct {
 		Record record
 		Issuer issuerRow
@@ -106,7 +106,7 @@ func (c *console) createIssuer(r *request) (done, error) {
 
 func (c *console) refreshIssuer(r *request) (done, error) {
 	name := r.PostForm.Get("issuer")
-	return done{next: issuerEditor.link(name), notice: "The keys of " + name + " were fetched."}, c.Security.RefreshIssuer(r.Context(), r.who, name)
+	return done{next: issuerEditor.link(name), notice: "The keys of " + name + " were fetched."}, c.Store.Trusts.RefreshIssuer(r.Context(), r.who, name)
 }
 
 // trustsOfIssuer returns the trusts that deleting the issuer would delete, as ACCOUNT/NAME.
@@ -115,7 +115,7 @@ func (c *console) trustsOfIssuer(r *request) (issuer string, names []string, err
 	if err != nil {
 		return "", nil, err
 	}
-	trusts, err := c.Security.Trusts(r.Context(), r.who, security.TrustFilter{Issuer: i.Name})
+	trusts, err := c.Store.Trusts.Trusts(r.Context(), r.who, trusts.TrustFilter{Issuer: i.Name})
 	for _, t := range trusts {
 		names = append(names, t.Account+"/"+t.Name)
 	}

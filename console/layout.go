@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/auth"
 	"jeton/model/account"
 	"jeton/model/person"
-	"jeton/security"
 )
 
 // navigation is a link to a page.
@@ -19,7 +19,7 @@ type navigation struct {
 type layout struct {
 	Title  string
 	Data   any
-	Who    *security.Identity // nil: nobody has signed in
+	Who    *auth.Identity // nil: nobody has signed in
 	CSRF   string
 	Notice string
 	Error  string
@@ -123,7 +123,7 @@ func (r *request) may(action string) bool {
 
 func (c *console) permits(r *request, action, principal string, roles []string) bool {
 	namespace, _, _ := strings.Cut(principal, "/")
-	return c.Security.Permits(r.who, actionOn(namespace, action), principal, roles)
+	return c.Auth.Permits(r.who, actionOn(namespace, action), principal, roles)
 }
 
 // actionOn returns the action as it is named for an account in the namespace.

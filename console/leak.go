@@ -33,7 +33,7 @@ func (c *console) leakForm(*request) (view, error) {
 
 func (c *console) findLeak(r *request) (done, error) {
 	value := token.SecretFrom(r.text("value"))
-	f, err := c.Security.InspectValue(r.Context(), r.who, value)
+	f, err := c.Store.Tokens.InspectValue(r.Context(), r.who, value)
 	if err != nil {
 		return done{}, inField("value", err)
 	}
@@ -45,7 +45,7 @@ func (c *console) revokeLeak(r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	f, err := c.Security.RevokeValue(r.Context(), r.who, value)
+	f, err := c.Store.Tokens.RevokeValue(r.Context(), r.who, value)
 	for _, f := range append([]token.Finding{f}, f.Others...) {
 		if f.Revoked && !f.Previous && f.Kind == token.KindService {
 			r.pending += c.fileTokenWarning(r, []string{f.Owner + "/" + f.Name})

@@ -10,7 +10,7 @@ import (
 
 func (c *console) leftBehind(r *request) (view, error) {
 	name := r.FormValue("user")
-	left, err := c.Security.LeftBehind(r.Context(), r.who, name)
+	left, err := c.Store.Tokens.LeftBehind(r.Context(), r.who, name)
 	data := struct {
 		Name, Who string // Who is a principal, if the request has one
 		remedy.LeftBehind
@@ -24,7 +24,7 @@ func (c *console) leftBehind(r *request) (view, error) {
 // may be anything. That change has succeeded, so a failure here only adds to its notice.
 func (c *console) afterLeaving(r *request, principal string, d done) done {
 	name := person.Unambiguous(principal)
-	switch left, err := c.Security.LeftBehind(r.Context(), r.who, name); {
+	switch left, err := c.Store.Tokens.LeftBehind(r.Context(), r.who, name); {
 	case err != nil:
 		d.notice += " The credentials that they leave behind could not be listed."
 	case len(left.Credentials)+len(left.Incomplete) > 0:

@@ -11,7 +11,7 @@ import (
 
 	"jeton/auth/oidc"
 	"jeton/model/token"
-	"jeton/security"
+	"jeton/store/sso"
 )
 
 // loginPath is the page that `jeton login` opens. The way to the provider and back is below it.
@@ -110,11 +110,11 @@ func (l *login) codeOfUser(r *http.Request, cmd command) (token.Secret, error) {
 	if err := readForm(r); err != nil {
 		return token.Secret{}, err
 	}
-	who, err := l.Security.AuthenticatePassword(r.Context(), r.PostFormValue("username"), token.SecretFrom(r.PostFormValue("password")))
+	who, err := l.Auth.AuthenticatePassword(r.Context(), r.PostFormValue("username"), token.SecretFrom(r.PostFormValue("password")))
 	if err != nil {
 		return token.Secret{}, err
 	}
-	return l.Security.CreateLoginCode(r.Context(), who, cmd.challenge)
+	return l.Store.OAuth.CreateLoginCode(r.Context(), who, cmd.challenge)
 }
 
 // handOver sends the browser to the command with the code, or shows the code.
@@ -141,7 +141,7 @@ func (l *login) fail(w http.ResponseWriter, r *http.Request, again string, err e
 type failure struct{ Reason, Command, Again, OtherAccount string }
 
 func (l *login) showFailure(w http.ResponseWriter, r *http.Request, data failure, err error) {
-	if refused, ok := errors.AsType[*security.SignInError](err); ok {
+	if refused, ok := errors.AsType[*sso.SignInError](err); ok {
 		data.Command, err = refused.Command, &refusal{http.StatusForbidden, refused.Error()}
 	}
 	status, text := l.explain(r.Context(), err)

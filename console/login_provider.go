@@ -34,7 +34,7 @@ func (c *console) providerLink(purpose url.Values) *providerLink {
 	if c.Provider == nil {
 		return nil
 	}
-	issuer := c.Security.OAuthIssuer()
+	issuer := c.Store.OAuth.OAuthIssuer()
 	return &providerLink{c.Provider.Name(), issuer + loginPath + "/start?" + purpose.Encode(), person.IssuerWarning(issuer).String()}
 }
 
@@ -70,7 +70,7 @@ func (p purpose) page() string {
 
 // issuer returns oauth.issuer, if people can sign in through a provider.
 func (l *login) issuer() (string, error) {
-	switch issuer := l.Security.OAuthIssuer(); {
+	switch issuer := l.Store.OAuth.OAuthIssuer(); {
 	case l.Provider == nil:
 		return "", errNoProvider
 	case issuer == "":
@@ -135,7 +135,7 @@ func (l *login) callback(w http.ResponseWriter, r *http.Request) {
 	}
 	attempts.remove(cookie)
 	if err != nil {
-		l.Security.AuditRefusedSignIn(r.Context(), err.Error())
+		l.Store.SSO.AuditRefusedSignIn(r.Context(), err.Error())
 		l.refuse(w, r, p, &refusal{http.StatusForbidden, err.Error()})
 		return
 	}
@@ -152,18 +152,18 @@ func (l *login) refuse(w http.ResponseWriter, r *http.Request, p purpose, err er
 }
 
 func (l *login) signInPerson(w http.ResponseWriter, r *http.Request, p purpose, claims person.Claims) error {
-	who, err := l.Security.SignIn(r.Context(), claims)
+	who, err := l.Store.SSO.SignIn(r.Context(), claims)
 	if err != nil {
 		return err
 	}
 	if p.next == "" {
-		code, err := l.Security.CreateLoginCode(r.Context(), who, p.command.challenge)
+		code, err := l.Store.OAuth.CreateLoginCode(r.Context(), who, p.command.challenge)
 		if err == nil {
 			l.handOver(w, p.command, code)
 		}
 		return err
 	}
-	session, err := l.Security.StartSession(r.Context(), who)
+	session, err := l.Store.OAuth.StartSession(r.Context(), who)
 	if err == nil {
 		setCookie(w, r, sessionCookie, session.AccessToken)
 		l.sendOn(w, p.next)

@@ -8,8 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"jeton/auth"
 	"jeton/model/resource"
-	"jeton/security"
+	"jeton/store/tokens"
 )
 
 // pendingNotice returns what the page says after a revocation that may not hold yet at some services.
@@ -29,7 +30,7 @@ func isGone(err error) bool {
 	if e, ok := errors.AsType[*refusal](err); ok {
 		return e.status == http.StatusNotFound || e.status == http.StatusConflict
 	}
-	return errors.Is(err, security.ErrPreconditionFailed) || as[*security.UnknownAccountError](err) != nil || as[*security.TokenUnknownError](err) != nil
+	return errors.Is(err, auth.ErrPreconditionFailed) || as[*auth.UnknownAccountError](err) != nil || as[*tokens.TokenUnknownError](err) != nil
 }
 
 // confirmEarlier makes a form that has found nothing left to revoke wait and warn as if it had revoked it. It
@@ -39,13 +40,13 @@ func (c *console) confirmEarlier(r *request, form string) (notice string) {
 	if !slices.Contains([]string{"change", "edit", "extend", "delete", "rotate"}, verb) {
 		return ""
 	}
-	of := security.Revocations{All: form == "delete-role"}
+	of := auth.Revocations{All: form == "delete-role"}
 	for _, kind := range resource.Kinds {
 		if strings.HasSuffix(form, "-"+kind.Command()) || form == "rotate-token" && kind == resource.Accounts {
 			of.Accounts, of.Services, of.All = kind.Revokes(editorOf(kind).nameIn(r).String())
 		}
 	}
-	if err := c.Security.ConfirmRevocations(r.Context(), r.who, of); err != nil && as[*security.PermissionError](err) == nil {
+	if err := c.Auth.ConfirmRevocations(r.Context(), r.who, of); err != nil && as[*auth.PermissionError](err) == nil {
 		return " Warning: the cluster has not confirmed that earlier revocations have taken effect everywhere. Send the form again."
 	}
 	return ""

@@ -9,8 +9,7 @@ import (
 	"jeton/model/account"
 	"jeton/ops"
 	"jeton/ops/finding"
-	"jeton/ops/gather"
-	"jeton/security"
+	"jeton/store/query"
 )
 
 // overviewData is the data of the page overview. Nodes is nil if the caller may not see them.
@@ -35,8 +34,8 @@ type total struct {
 // fileComparisonAge lets all open overviews, which refresh every few seconds, share one comparison.
 const fileComparisonAge = 15 * time.Second
 
-func (c *console) gatherer(r *request) *gather.Gatherer {
-	return &gather.Gatherer{Admin: c.Admin, Security: c.Security, Who: r.who, FilesAge: fileComparisonAge, Scans: &c.scans}
+func (c *console) gatherer(r *request) *ops.Gatherer {
+	return &ops.Gatherer{Auth: c.Auth, Store: c.Store, Protect: c.Protect, Ops: c.Ops, Who: r.who, FilesAge: fileComparisonAge, Scans: &c.scans}
 }
 
 func (c *console) overview(r *request) (view, error) {
@@ -57,7 +56,7 @@ func (c *console) overview(r *request) (view, error) {
 	}
 	var accounts int
 	if g.Facts.Has(finding.OfBudgets) { // the accounts take the same privilege
-		found, err := c.Security.SearchServiceAccounts(r.Context(), r.who, security.NameSearch{BuiltInApart: true})
+		found, err := c.Store.Records.SearchServiceAccounts(r.Context(), r.who, query.NameSearch{BuiltInApart: true})
 		if accounts = found.Total; err == nil {
 			data.Delegations, err = c.delegations(r)
 		}

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"jeton/security"
+	"jeton/store/query"
 )
 
 // pageSize is how many rows a page has.
@@ -45,11 +45,11 @@ func pagerOf(r *request, name string, parameters ...string) pager {
 func (p *pager) from() int { return (p.Page - 1) * pageSize }
 
 // search selects the page in a list of names, or the whole list if it must be sorted first.
-func (p *pager) search() security.NameSearch {
+func (p *pager) search() query.NameSearch {
 	if p.column != "" {
-		return security.NameSearch{Text: p.Text, Limit: math.MaxInt, BuiltInApart: true}
+		return query.NameSearch{Text: p.Text, Limit: math.MaxInt, BuiltInApart: true}
 	}
-	return security.NameSearch{Text: p.Text, Offset: p.from(), Limit: pageSize, BuiltInApart: true}
+	return query.NameSearch{Text: p.Text, Offset: p.from(), Limit: pageSize, BuiltInApart: true}
 }
 
 // orders has the comparison for each column by which a table sorts, apart from the name.

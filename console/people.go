@@ -27,10 +27,10 @@ func (c *console) people(r *request) (view, error) {
 
 // findPeople returns the SSO users with the text in one of their names.
 func (c *console) findPeople(r *request, text string) ([]person.Profile, error) {
-	found, err := c.Security.People(r.Context(), r.who, "")
+	found, err := c.Store.SSO.People(r.Context(), r.who, "")
 	if err == nil && text != "" { // a whole name also finds deleted people, so that they can be disabled
 		var named []person.Profile
-		named, err = c.Security.People(r.Context(), r.who, text)
+		named, err = c.Store.SSO.People(r.Context(), r.who, text)
 		found = append(found, slices.DeleteFunc(named, func(p person.Profile) bool { return !p.Deleted })...)
 	}
 	return slices.DeleteFunc(found, func(p person.Profile) bool {
@@ -42,7 +42,7 @@ func (c *console) findPeople(r *request, text string) ([]person.Profile, error) 
 // personOf returns the person that a request names.
 func (c *console) personOf(r *request) (person.Profile, error) {
 	name := r.FormValue("user")
-	found, err := c.Security.People(r.Context(), r.who, name)
+	found, err := c.Store.SSO.People(r.Context(), r.who, name)
 	if err != nil || name == "" || len(found) == 0 {
 		return person.Profile{}, cmp.Or(err, absent("person", name))
 	}
@@ -70,7 +70,7 @@ func personLink(username string) string {
 
 // whoAmI is the page about the caller, who needs no privilege for it.
 func (c *console) whoAmI(r *request) (view, error) {
-	me, err := c.Security.Self(r.Context(), r.who)
+	me, err := c.Store.SSO.Self(r.Context(), r.who)
 	return view{"whoami", "Who you are", me}, err
 }
 
@@ -83,7 +83,7 @@ func (c *console) enablePerson(r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	found, err := c.Security.SetPersonEnabled(r.Context(), r.who, p.Username, enabled)
+	found, err := c.Store.SSO.SetPersonEnabled(r.Context(), r.who, p.Username, enabled)
 	switch {
 	case err != nil:
 		return done{}, err
@@ -112,7 +112,7 @@ func (c *console) deletePerson(r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	found, err := c.Security.DeletePerson(r.Context(), r.who, p.Username)
+	found, err := c.Store.SSO.DeletePerson(r.Context(), r.who, p.Username)
 	switch {
 	case err != nil:
 		return done{}, err
@@ -177,7 +177,7 @@ func (l layout) personNamed(principal, name, id string) linkedText {
 func (c *console) loadNamesakes(r *request) {
 	r.namesakes.ids = map[string]map[string]bool{}
 	if r.may(account.ActionGetUser) {
-		people, _ := c.Security.People(r.Context(), r.who, "") // without them, the page still tells its own names apart
+		people, _ := c.Store.SSO.People(r.Context(), r.who, "") // without them, the page still tells its own names apart
 		for _, p := range people {
 			_, id, _ := person.Parse(p.Username)
 			r.namesakes.add(p.Name, id)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"jeton/model/resource"
-	"jeton/security"
+	"jeton/store/records"
 )
 
 // withPlainRoutes adds the pages and forms of every kind, apart from those that the table has. A
@@ -34,13 +34,13 @@ func withPlainRoutes(table []route) []route {
 // record is what the templates in pages/parts/records.html show. They expect it as the field Record
 // of a page's data. Its name is empty in the form that creates it.
 type record struct {
-	security.Record
+	records.Record
 	Kind   *resource.Kind
 	editor *editor
 	values url.Values
 }
 
-func (e *editor) record(stored security.Record) record {
+func (e *editor) record(stored records.Record) record {
 	rec, body := record{stored, e.Kind, e, url.Values{}}, resource.BodyOf(stored.Settings)
 	for _, f := range e.Fields {
 		field{Field: f}.show(body, rec.values)
@@ -57,7 +57,7 @@ func (e *editor) blank() record {
 	if err != nil {
 		panic(err) // a mistake in the kind's row
 	}
-	return e.record(security.Record{Settings: defaults})
+	return e.record(records.Record{Settings: defaults})
 }
 
 // Link is the record's page.
@@ -160,9 +160,9 @@ func (e *editor) list(c *console, r *request) (view, error) {
 		Record record
 		pager
 	}{Record: e.blank(), pager: pagerOf(r, e.Command()+"s")}
-	found, err := c.Security.Records(r.Context(), r.who, e.Kind, nil)
-	found = slices.DeleteFunc(found, func(rec security.Record) bool { return !strings.Contains(rec.Name, data.Text) })
-	for _, rec := range pageOf(&data.pager, found, orders[security.Record]{"created": by(func(rec security.Record) int64 { return rec.Created })}) {
+	found, err := c.Store.Records.Records(r.Context(), r.who, e.Kind, nil)
+	found = slices.DeleteFunc(found, func(rec records.Record) bool { return !strings.Contains(rec.Name, data.Text) })
+	for _, rec := range pageOf(&data.pager, found, orders[records.Record]{"created": by(func(rec records.Record) int64 { return rec.Created })}) {
 		data.Rows = append(data.Rows, e.record(rec))
 	}
 	return view{"records", capital(e.Nouns()), data}, err

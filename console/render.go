@@ -21,7 +21,7 @@ import (
 	"jeton/model/resource"
 	"jeton/model/service"
 	"jeton/ops/finding"
-	"jeton/security"
+	"jeton/store/tokens"
 )
 
 // staticPath changes with the files, so that browsers may keep them.
@@ -75,7 +75,7 @@ func parseLayout(now func() time.Time) *template.Template {
 			}
 			return "this hour"
 		},
-		"rotationDue": func(t security.TokenInfo) bool {
+		"rotationDue": func(t tokens.TokenInfo) bool {
 			return finding.Token{Created: t.Created, LastUsed: t.LastUsed, Expires: t.Expires, Renewable: t.Renewable, RenewalOverdue: t.RenewalOverdue}.RotationDue(now())
 		},
 		"utc":           func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") },

@@ -5,14 +5,14 @@ import (
 	"html/template"
 	"slices"
 
+	"jeton/auth"
 	"jeton/model/account"
-	"jeton/security"
 )
 
 // loadRoles reads the roles that the caller can choose from. Without the right to list any, it has none.
 func (c *console) loadRoles(r *request) (err error) {
 	if r.roles == nil && (r.may(account.ActionGetRole) || r.may(account.ActionPutServiceAccount)) {
-		if r.roles, err = c.Security.RoleNames(r.Context(), r.who); as[*security.PermissionError](err) != nil {
+		if r.roles, err = c.Store.Users.RoleNames(r.Context(), r.who); as[*auth.PermissionError](err) != nil {
 			return nil
 		}
 	}

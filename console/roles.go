@@ -8,13 +8,13 @@ import (
 	"strings"
 
 	"jeton/model/account"
-	"jeton/security"
+	"jeton/store/users"
 )
 
 type roleRow struct {
-	security.Role
+	users.Role
 	Reserved bool
-	Holders  *security.Holders // nil if the caller may not see them
+	Holders  *users.Holders // nil if the caller may not see them
 }
 
 // Held returns the number of the role's holders.
@@ -93,14 +93,14 @@ func (r roleRow) Version() string { return version(r.Descriptor) }
 func listLine(names []string) string { return oneLine(formatNames(names)) }
 
 // roleRows adds the holders to roles.
-func (c *console) roleRows(r *request, roles []security.Role) (rows []roleRow, err error) {
-	var holders map[string]*security.Holders
+func (c *console) roleRows(r *request, roles []users.Role) (rows []roleRow, err error) {
+	var holders map[string]*users.Holders
 	if r.may(account.ActionGetUser) && r.who.May(account.ActionGetServiceAccounts) {
 		names := make([]string, len(roles))
 		for i, role := range roles {
 			names[i] = role.Name
 		}
-		holders, err = c.Security.RoleHolders(r.Context(), r.who, names)
+		holders, err = c.Store.Users.RoleHolders(r.Context(), r.who, names)
 	}
 	for _, role := range roles {
 		_, reserved := account.ReservedRole(role.Name)
@@ -115,7 +115,7 @@ func (c *console) roles(r *request) (view, error) {
 		New           roleRow
 		pager
 	}{pager: pagerOf(r, "roles")}
-	found, err := c.Security.SearchRoles(r.Context(), r.who, data.search())
+	found, err := c.Store.Users.SearchRoles(r.Context(), r.who, data.search())
 	if err != nil {
 		return view{}, err
 	}
@@ -128,11 +128,11 @@ func (c *console) roles(r *request) (view, error) {
 // roleOf returns the role that a request names. One that the cluster does not store can have holders too.
 func (c *console) roleOf(r *request) (role roleRow, stored bool, err error) {
 	name := r.FormValue("role")
-	found, err := c.Security.Roles(r.Context(), r.who, []string{name})
+	found, err := c.Store.Users.Roles(r.Context(), r.who, []string{name})
 	if err != nil {
 		return role, false, err
 	}
-	rows, err := c.roleRows(r, append(found, security.Role{Name: name})[:1])
+	rows, err := c.roleRows(r, append(found, users.Role{Name: name})[:1])
 	return rows[0], len(found) > 0, err
 }
 
@@ -159,11 +159,11 @@ func (c *console) role(r *request) (view, error) {
 	data := struct {
 		Row     roleRow
 		Stored  bool
-		Holders security.Holders // on this page
+		Holders users.Holders // on this page
 		pager
 	}{Row: role, Stored: stored, pager: pagerOf(r, "role", "role")}
 	if h := role.Holders; h != nil {
-		data.Holders = security.Holders{
+		data.Holders = users.Holders{
 			Accounts: data.appendNames(h.Accounts), Users: data.appendNames(h.Users),
 			RoleMappings: data.appendNames(h.RoleMappings), FileUsers: data.appendNames(h.FileUsers),
 		}
@@ -237,18 +237,18 @@ func (c *console) createRole(r *request) (done, error) {
 	if err = cmp.Or(r.refuseTokens("role"), err); err != nil {
 		return done{}, err
 	}
-	ctx, err := c.Security.IfAsNow(r.Context(), nil, name)
+	ctx, err := c.Store.Records.IfAsNow(r.Context(), nil, name)
 	if err != nil {
 		return done{}, err
 	}
-	there, err := c.Security.Roles(r.Context(), r.who, []string{name})
+	there, err := c.Store.Users.Roles(r.Context(), r.who, []string{name})
 	if err == nil && len(there) > 0 {
 		err = inField("role", exists("role", name))
 	}
 	if err != nil {
 		return done{}, err
 	}
-	created, err := c.Security.PutRole(ctx, r.who, name, d)
+	created, err := c.Store.Users.PutRole(ctx, r.who, name, d)
 	if err == nil && !created {
 		err = replaced("role", name)
 	}
@@ -256,7 +256,7 @@ func (c *console) createRole(r *request) (done, error) {
 }
 
 func (c *console) changeRole(r *request) (done, error) {
-	ctx, err := c.Security.IfAsNow(r.Context(), nil, r.FormValue("role"))
+	ctx, err := c.Store.Records.IfAsNow(r.Context(), nil, r.FormValue("role"))
 	if err != nil {
 		return done{}, err
 	}
@@ -271,7 +271,7 @@ func (c *console) changeRole(r *request) (done, error) {
 	if version(d) == role.Version() {
 		return done{next: roleLink(role.Name), notice: "The role is the same as before. Nothing was changed."}, nil
 	}
-	_, err = c.Security.PutRole(ctx, r.who, role.Name, d)
+	_, err = c.Store.Users.PutRole(ctx, r.who, role.Name, d)
 	return done{next: roleLink(role.Name), notice: "Role " + role.Name + " was changed, for all of its holders."}, err
 }
 
@@ -300,7 +300,7 @@ func labelled(label string, names []string) (items []string) {
 
 func (c *console) deleteRole(r *request) (done, error) {
 	name := r.PostForm.Get("role")
-	found, err := c.Security.DeleteRole(r.Context(), r.who, name)
+	found, err := c.Store.Users.DeleteRole(r.Context(), r.who, name)
 	if err == nil && !found {
 		err = absent("role", name)
 	}

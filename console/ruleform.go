@@ -6,9 +6,9 @@ import (
 	"net/url"
 	"slices"
 
+	"jeton/auth"
 	"jeton/model/resource"
 	"jeton/model/service"
-	"jeton/security"
 )
 
 // rulePage is one rule of a service, and the data of the pages that add, edit and extend it.
@@ -116,7 +116,7 @@ func (c *console) askAndSaveRules(r *request, rec record, settings resource.Sett
 
 // saveRules stores a service's settings. It fails with a conflict if the service has changed since rec was read.
 func (c *console) saveRules(r *request, rec record, settings resource.Settings, notice string) (done, error) {
-	_, warnings, err := c.Security.Put(security.IfMatch(r.Context(), rec.ETag), r.who, rec.Kind, rec.Kind.Split(rec.Name), settings)
+	_, warnings, err := c.Store.Records.Put(auth.IfMatch(r.Context(), rec.ETag), r.who, rec.Kind, rec.Kind.Split(rec.Name), settings)
 	onPage := service.ChangeWarnings(nil, *settings.(*service.Service))
 	for _, warning := range warnings {
 		if !slices.Contains(onPage, warning) {

@@ -3,9 +3,9 @@ package console
 import (
 	"strings"
 
+	"jeton/auth"
 	"jeton/model/account"
 	"jeton/model/token"
-	"jeton/security"
 )
 
 // search answers the search form of a list. It is posted, because people paste secrets into search
@@ -34,9 +34,9 @@ func (c *console) recognise(r *request, text string) (d done, recognised bool, e
 		return done{}, false, nil
 	}
 	value := token.SecretFrom(text)
-	f, err := c.Security.InspectValue(r.Context(), r.who, value)
+	f, err := c.Store.Tokens.InspectValue(r.Context(), r.who, value)
 	switch {
-	case as[*security.TLSRequiredError](err) != nil: // users and roles can still be searched
+	case as[*auth.TLSRequiredError](err) != nil: // users and roles can still be searched
 		return done{}, false, nil
 	case err != nil || !f.Found && !hasToken(text):
 		return done{}, false, err

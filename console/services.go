@@ -136,8 +136,8 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 		err := g.ReadActivity(r.Context())
 		return g.Facts, err
 	})
-	awaitHour := inBackground(func() (service.Hour, error) { return c.Security.LastHour(r.Context(), r.who, rec.Name) })
-	found, calls, err := c.Security.CallersSeq(r.Context(), r.who, rec.Name)
+	awaitHour := inBackground(func() (service.Hour, error) { return c.Protect.LastHour(r.Context(), r.who, rec.Name) })
+	found, calls, err := c.Protect.CallersSeq(r.Context(), r.who, rec.Name)
 	facts, factsErr := awaitFacts()
 	hour, hourErr := awaitHour()
 	if err = cmp.Or(err, factsErr, hourErr); err != nil {
@@ -198,7 +198,7 @@ func (c *console) explainRequest(r *request) (done, error) {
 		return done{}, err
 	}
 	question := service.Question{Account: r.text("account"), People: people, Method: strings.ToUpper(r.text("method")), Path: r.text("path")}
-	e, err := c.Security.ExplainService(r.Context(), r.who, data.Record.Name, question)
+	e, err := c.Protect.ExplainService(r.Context(), r.who, data.Record.Name, question)
 	data.Explanation = &e
 	return done{view: view{"service", data.Record.Name, data}}, err
 }

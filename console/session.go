@@ -13,9 +13,9 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/auth"
 	"jeton/model/resource"
 	"jeton/model/token"
-	"jeton/security"
 )
 
 // The cookies. A browser sends them to no other path, and no other path reads them.
@@ -56,13 +56,13 @@ func (c *console) authenticate(r *request) error {
 		return errNoSession
 	}
 	r.session = token.SecretFrom(cookie.Value)
-	r.who, err = c.Security.AuthenticateSession(r.Context(), r.session)
+	r.who, err = c.Auth.AuthenticateSession(r.Context(), r.session)
 	return err
 }
 
 // askToSignIn answers a request without a valid session.
 func (c *console) askToSignIn(w http.ResponseWriter, r *request, err error) {
-	if refused := as[*security.AuthenticationError](err); refused == nil && !errors.Is(err, errNoSession) {
+	if refused := as[*auth.AuthenticationError](err); refused == nil && !errors.Is(err, errNoSession) {
 		status, text := c.explain(r.Context(), err)
 		c.render(w, status, "error", layout{Title: http.StatusText(status), Error: text, Static: staticPath})
 		return
@@ -167,9 +167,9 @@ func (c *console) refuseSignIn(r *http.Request, err error) (status int, page lay
 // explainSignIn is explain for a form with a credential.
 func (c *console) explainSignIn(r *http.Request, err error) (status int, text string) {
 	status, text = http.StatusUnauthorized, "The username or the password is wrong."
-	if refused, ok := errors.AsType[*security.AuthenticationError](err); !ok {
+	if refused, ok := errors.AsType[*auth.AuthenticationError](err); !ok {
 		status, text = c.explain(r.Context(), err)
-	} else if refused.Kind == security.NotTried {
+	} else if refused.Kind == auth.NotTried {
 		text = sentence(refused.Cause)
 	} else if r.PostFormValue("token") != "" {
 		text = "This token is not valid."
@@ -211,20 +211,20 @@ func hasToken(text string) bool { return token.HasSecret(text) }
 
 func (c *console) sessionFor(ctx context.Context, username, password, presented string) (string, error) {
 	if presented != "" {
-		session, err := c.Security.SessionOfToken(ctx, token.SecretFrom(presented))
+		session, err := c.Store.OAuth.SessionOfToken(ctx, token.SecretFrom(presented))
 		return session.Reveal(), err
 	}
-	who, err := c.Security.AuthenticatePassword(ctx, username, token.SecretFrom(password))
+	who, err := c.Auth.AuthenticatePassword(ctx, username, token.SecretFrom(password))
 	if err != nil {
 		return "", err
 	}
-	session, err := c.Security.StartSession(ctx, who)
+	session, err := c.Store.OAuth.StartSession(ctx, who)
 	return session.AccessToken, err
 }
 
 // signOut revokes the session at all nodes.
 func (c *console) signOut(r *request) (done, error) {
-	if err := c.Security.EndSession(r.Context(), r.who, r.session); err != nil {
+	if err := c.Store.OAuth.EndSession(r.Context(), r.who, r.session); err != nil {
 		return done{}, err
 	}
 	setCookie(r.w, r.Request, sessionCookie, "")

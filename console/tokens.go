@@ -11,12 +11,14 @@ import (
 	"jeton/model/resource"
 	"jeton/model/token"
 	"jeton/protect/fleet"
-	"jeton/security"
+	"jeton/store/query"
+	"jeton/store/records"
+	"jeton/store/tokens"
 )
 
 // tokenTable is a list of tokens with its filters.
 type tokenTable struct {
-	Tokens            []security.TokenInfo
+	Tokens            []tokens.TokenInfo
 	Disabled, Deleted map[string]bool // accounts
 	Account           string          // "": of all accounts
 	UsesMissingFrom   []string        // nodes
@@ -27,25 +29,25 @@ type tokenTable struct {
 
 type tokenFilter struct {
 	name, title string
-	search      security.TokenSearch
+	search      tokens.TokenSearch
 }
 
 const day = 24 * time.Hour
 
 var tokenFilters = []tokenFilter{
-	{"", "All", security.TokenSearch{}},
-	{"unused-30", "Unused 30 days", security.TokenSearch{UnusedFor: 30 * day}},
-	{"unused-90", "Unused 90 days", security.TokenSearch{UnusedFor: 90 * day}},
-	{"expiring-7", "Expiring in 7 days", security.TokenSearch{ExpiresWithin: 7 * day}},
-	{"expiring-30", "Expiring in 30 days", security.TokenSearch{ExpiresWithin: 30 * day}},
-	{"expired", "Expired in use", security.TokenSearch{ExpiredInUse: true}},
-	{"previous", "Previous secret in use", security.TokenSearch{OldValueInUse: true}},
-	{"holders", "Two holders", security.TokenSearch{SecondHolder: true}},
-	{"imported", "Imported keys", security.TokenSearch{Imported: true}},
+	{"", "All", tokens.TokenSearch{}},
+	{"unused-30", "Unused 30 days", tokens.TokenSearch{UnusedFor: 30 * day}},
+	{"unused-90", "Unused 90 days", tokens.TokenSearch{UnusedFor: 90 * day}},
+	{"expiring-7", "Expiring in 7 days", tokens.TokenSearch{ExpiresWithin: 7 * day}},
+	{"expiring-30", "Expiring in 30 days", tokens.TokenSearch{ExpiresWithin: 30 * day}},
+	{"expired", "Expired in use", tokens.TokenSearch{ExpiredInUse: true}},
+	{"previous", "Previous secret in use", tokens.TokenSearch{OldValueInUse: true}},
+	{"holders", "Two holders", tokens.TokenSearch{SecondHolder: true}},
+	{"imported", "Imported keys", tokens.TokenSearch{Imported: true}},
 }
 
-var tokenOrders = map[string]security.TokenOrder{
-	"name": security.TokensByName, "used": security.TokensByLastUse, "expires": security.TokensByExpiry, "created": security.TokensByCreation,
+var tokenOrders = map[string]tokens.TokenOrder{
+	"name": tokens.TokensByName, "used": tokens.TokensByLastUse, "expires": tokens.TokensByExpiry, "created": tokens.TokensByCreation,
 }
 
 func (c *console) tokens(r *request) (view, error) {
@@ -59,7 +61,7 @@ func (c *console) tokenTable(r *request, principal string) (tokenTable, error) {
 		t.Path = root + "account"
 		t.query.Set("account", principal)
 	}
-	var search security.TokenSearch
+	var search tokens.TokenSearch
 	for _, f := range tokenFilters {
 		if f.name == r.FormValue("show") {
 			search = f.search
@@ -68,10 +70,10 @@ func (c *console) tokenTable(r *request, principal string) (tokenTable, error) {
 	if t.column == "" && search.ExpiresWithin > 0 {
 		t.column = "expires"
 	}
-	t.Filtered = t.Text != "" || search != security.TokenSearch{}
+	t.Filtered = t.Text != "" || search != tokens.TokenSearch{}
 	search.Account, search.Text, search.Offset, search.Limit = principal, t.Text, t.from(), pageSize
 	search.Order, search.Descending = tokenOrders[t.column], t.descending
-	found, err := c.Security.SearchTokens(r.Context(), r.who, search)
+	found, err := c.Store.Tokens.SearchTokens(r.Context(), r.who, search)
 	t.Tokens, t.Total, t.Disabled, t.Deleted = found.Tokens, found.Total, found.Disabled, found.Deleted
 	t.UsesMissingFrom = found.UsesMissingFrom
 	for _, f := range tokenFilters {
@@ -86,10 +88,10 @@ func (c *console) tokenTable(r *request, principal string) (tokenTable, error) {
 // newToken is the page on which the account of a new token is chosen.
 func (c *console) newToken(r *request) (view, error) {
 	data := struct {
-		Rows []security.ServiceAccount
+		Rows []records.ServiceAccount
 		pager
 	}{pager: pagerOf(r, "new-token")}
-	found, err := c.Security.SearchServiceAccounts(r.Context(), r.who, security.NameSearch{Text: data.Text, Offset: data.from(), Limit: pageSize})
+	found, err := c.Store.Records.SearchServiceAccounts(r.Context(), r.who, query.NameSearch{Text: data.Text, Offset: data.from(), Limit: pageSize})
 	data.Rows, data.Total = found.Items, found.Total
 	return view{"new-token", "New token", data}, err
 }
@@ -120,7 +122,7 @@ const longestLifetime = "longest"
 // chosenLifetime returns 0 if the form sets none.
 func (c *console) chosenLifetime(r *request) (time.Duration, error) {
 	if r.text("days") == longestLifetime {
-		return c.Security.MaxTokenLifetime(), nil
+		return c.Store.Tokens.MaxTokenLifetime(), nil
 	}
 	days, err := strconv.ParseUint(cmp.Or(r.text("days"), "0"), 10, 16)
 	if err != nil {
@@ -139,13 +141,13 @@ func (r *request) enrollWithin() time.Duration {
 
 // secret is the page that shows a new secret or an enrollment string, once.
 type secret struct {
-	security.CreatedToken
+	tokens.CreatedToken
 	Account, URL string
 	TLS          bool
 	Back         string
 }
 
-func (c *console) secret(t security.CreatedToken, principal string) secret {
+func (c *console) secret(t tokens.CreatedToken, principal string) secret {
 	return secret{t, principal, c.URL, strings.HasPrefix(c.URL, "https:"), accountEditor.link(principal)}
 }
 
@@ -162,8 +164,8 @@ func (c *console) createToken(r *request) (done, error) {
 	if err = cmp.Or(err, r.refuseTokens("roles")); err != nil {
 		return done{}, err
 	}
-	created, err := c.Security.CreateServiceToken(r.Context(), r.who, namespace, service, strings.TrimSpace(r.PostForm.Get("token")),
-		security.TokenOptions{Expiration: lifetime, Roles: r.chosenLimit(), Renewable: r.text("renewable") == "true", EnrollWithin: r.enrollWithin()})
+	created, err := c.Store.Tokens.CreateServiceToken(r.Context(), r.who, namespace, service, strings.TrimSpace(r.PostForm.Get("token")),
+		tokens.TokenOptions{Expiration: lifetime, Roles: r.chosenLimit(), Renewable: r.text("renewable") == "true", EnrollWithin: r.enrollWithin()})
 	if err == nil {
 		r.pending += c.fileTokenWarning(r, []string{principal + "/" + created.Name})
 	}
@@ -185,26 +187,26 @@ func (c *console) rotation(r *request) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	longest := c.Security.MaxTokenLifetime()
+	longest := c.Store.Tokens.MaxTokenLifetime()
 	return view{"rotation", "Rotate token", struct {
-		security.TokenInfo
+		tokens.TokenInfo
 		Graces    []resource.Option
 		Lifetimes []lifetime
 		Shortened bool // by the cluster's limit, even without a renewal
 	}{t, graces, lifetimes(longest), longest > 0 && (t.Expires == 0 || t.Expires > c.Now().Add(longest).UnixMilli())}}, nil
 }
 
-func (c *console) tokenNamed(r *request, principal, name string) (security.TokenInfo, error) {
-	found, err := c.Security.ListTokens(r.Context(), r.who, security.TokenFilter{Match: principal + "/" + name})
+func (c *console) tokenNamed(r *request, principal, name string) (tokens.TokenInfo, error) {
+	found, err := c.Store.Tokens.ListTokens(r.Context(), r.who, tokens.TokenFilter{Match: principal + "/" + name})
 	if err != nil {
-		return security.TokenInfo{}, err
+		return tokens.TokenInfo{}, err
 	}
 	for t := range found.Tokens {
 		if t.Account == principal && t.Name == name { // a name with a star matches other tokens
 			return t, nil
 		}
 	}
-	return security.TokenInfo{}, absent("token", principal+"/"+name)
+	return tokens.TokenInfo{}, absent("token", principal+"/"+name)
 }
 
 func (c *console) rotateToken(r *request) (done, error) {
@@ -219,8 +221,8 @@ func (c *console) rotateToken(r *request) (done, error) {
 		return done{}, err
 	}
 	renewable := r.ticked("renewable") || r.ticked("enroll")
-	rotated, err := c.Security.RenewServiceToken(r.Context(), r.who, namespace, service, r.PostForm.Get("token"),
-		security.Rotation{Grace: new(time.Duration(hours) * time.Hour), Expiration: lifetime, Renewable: &renewable, EnrollWithin: r.enrollWithin()})
+	rotated, err := c.Store.Tokens.RenewServiceToken(r.Context(), r.who, namespace, service, r.PostForm.Get("token"),
+		tokens.Rotation{Grace: new(time.Duration(hours) * time.Hour), Expiration: lifetime, Renewable: &renewable, EnrollWithin: r.enrollWithin()})
 	return done{view: view{"secret", "New secret", c.secret(rotated, principal)}}, err
 }
 
@@ -260,7 +262,7 @@ func (c *console) revokeTokens(r *request) (done, error) {
 	if len(chosen) == 0 {
 		return done{}, invalid("no token was selected. Nothing was changed")
 	}
-	found, err := c.Security.DeleteServiceTokens(r.Context(), r.who, chosen) // a page has fewer tokens than a batch
+	found, err := c.Store.Tokens.DeleteServiceTokens(r.Context(), r.who, chosen) // a page has fewer tokens than a batch
 	if err != nil {
 		return done{}, err
 	}

@@ -10,7 +10,9 @@ import (
 	"jeton/model/account"
 	"jeton/model/resource"
 	"jeton/model/trust"
-	"jeton/security"
+	"jeton/store/query"
+	"jeton/store/records"
+	"jeton/store/trusts"
 )
 
 var trustEditor = &editor{
@@ -23,16 +25,16 @@ var trustEditor = &editor{
 // trustTable is a list of trusts.
 type trustTable struct {
 	Rows   []trust.Info
-	Filter security.TrustFilter
+	Filter trusts.TrustFilter
 	pager
 }
 
-func (c *console) trustTable(r *request, p pager, f security.TrustFilter) (trustTable, error) {
+func (c *console) trustTable(r *request, p pager, f trusts.TrustFilter) (trustTable, error) {
 	t := trustTable{Filter: f, pager: p}
 	if !r.may(account.ActionGetTrusts) {
 		return t, nil
 	}
-	found, err := c.Security.Trusts(r.Context(), r.who, f)
+	found, err := c.Store.Trusts.Trusts(r.Context(), r.who, f)
 	found = slices.DeleteFunc(found, func(i trust.Info) bool {
 		return p.Text != "" && !strings.Contains(i.Account+"/"+i.Name+"\n"+formatClaims(i.Claims), p.Text)
 	})
@@ -60,7 +62,7 @@ func unusedFilters(p pager) []filter {
 const maxOfferedAccounts = 1000
 
 func (c *console) trusts(r *request) (view, error) {
-	table, err := c.trustTable(r, pagerOf(r, "trusts", "account"), security.TrustFilter{Account: r.FormValue("account"), UnusedFor: unusedFor(r)})
+	table, err := c.trustTable(r, pagerOf(r, "trusts", "account"), trusts.TrustFilter{Account: r.FormValue("account"), UnusedFor: unusedFor(r)})
 	if err != nil {
 		return view{}, err
 	}
@@ -71,7 +73,7 @@ func (c *console) trusts(r *request) (view, error) {
 		Accounts []string // that can get a new trust
 	}{trustTable: table, New: r.Form.Has("new"), Filters: unusedFilters(table.pager)}
 	if r.may(account.ActionPutTrust) {
-		found, err := c.Security.SearchServiceAccounts(r.Context(), r.who, security.NameSearch{Limit: maxOfferedAccounts, BuiltInApart: true})
+		found, err := c.Store.Records.SearchServiceAccounts(r.Context(), r.who, query.NameSearch{Limit: maxOfferedAccounts, BuiltInApart: true})
 		if err != nil {
 			return view{}, err
 		}
@@ -88,7 +90,7 @@ func (c *console) trusts(r *request) (view, error) {
 type trustPage struct {
 	Record  record
 	Trust   trust.Info
-	Account security.ServiceAccount
+	Account records.ServiceAccount
 	Issuers []issuerRow
 }
 
@@ -108,7 +110,7 @@ func (i issuerRow) Example() string { return claimExamples[i.Platform()] }
 
 func (c *console) trustPage(r *request) (p trustPage, err error) {
 	if p.Account, err = c.accountOf(r); err == nil && r.may(account.ActionGetIssuers) {
-		p.Issuers, err = c.issuerRows(r, security.IssuerFilter{})
+		p.Issuers, err = c.issuerRows(r, trusts.IssuerFilter{})
 	}
 	return p, cmp.Or(err, c.loadRoles(r))
 }
@@ -124,7 +126,7 @@ func (c *console) trust(r *request) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	found, err := c.Security.Trusts(r.Context(), r.who, security.TrustFilter{Account: rec.Owner(), Name: path.Base(rec.Name)})
+	found, err := c.Store.Trusts.Trusts(r.Context(), r.who, trusts.TrustFilter{Account: rec.Owner(), Name: path.Base(rec.Name)})
 	if len(found) == 0 {
 		return view{}, cmp.Or(err, absent("trust", rec.Name))
 	}

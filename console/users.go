@@ -7,14 +7,15 @@ import (
 	"strconv"
 	"strings"
 
+	"jeton/auth"
 	"jeton/model/account"
 	"jeton/model/person"
 	"jeton/model/token"
-	"jeton/security"
+	"jeton/store/users"
 )
 
 type userRow struct {
-	security.User
+	users.User
 	Reserved bool
 }
 
@@ -23,16 +24,16 @@ const maxLatestPeople = 20
 
 func (c *console) users(r *request) (view, error) {
 	data := struct {
-		Rows, BuiltIn []security.User
+		Rows, BuiltIn []users.User
 		People        []person.Profile
 		AllPeople     int
 		SSO           bool
 		pager
 	}{pager: pagerOf(r, "users"), SSO: c.Provider != nil}
-	found, err := c.Security.SearchUsers(r.Context(), r.who, data.search())
+	found, err := c.Store.Users.SearchUsers(r.Context(), r.who, data.search())
 	data.BuiltIn = found.BuiltIn
-	data.Rows = pageOfSearch(&data.pager, found.Items, found.Total, orders[security.User]{
-		"roles": by(func(u security.User) string { return formatNames(u.Roles) }),
+	data.Rows = pageOfSearch(&data.pager, found.Items, found.Total, orders[users.User]{
+		"roles": by(func(u users.User) string { return formatNames(u.Roles) }),
 	})
 	if err == nil && data.Page == 1 {
 		data.People, err = c.findPeople(r, data.Text)
@@ -42,19 +43,19 @@ func (c *console) users(r *request) (view, error) {
 	return view{"users", "Users", data}, cmp.Or(err, c.loadRoles(r))
 }
 
-func isReserved(u security.User) bool {
+func isReserved(u users.User) bool {
 	_, ok := account.LookupReservedUser(u.Username)
 	return ok
 }
 
 // userOf returns the user that a request names.
-func (c *console) userOf(r *request) (security.User, error) {
+func (c *console) userOf(r *request) (users.User, error) {
 	name := r.FormValue("user")
-	found, err := c.Security.Users(r.Context(), r.who, []string{name})
+	found, err := c.Store.Users.Users(r.Context(), r.who, []string{name})
 	if err == nil && len(found) == 0 {
-		err = &security.ArgumentError{Reason: "there is no user [" + name + "]"}
+		err = &auth.ArgumentError{Reason: "there is no user [" + name + "]"}
 	}
-	return append(found, security.User{})[0], err
+	return append(found, users.User{})[0], err
 }
 
 // user is the page on which a user is changed.
@@ -69,7 +70,7 @@ func (c *console) user(r *request) (view, error) {
 func userLink(name string) string { return root + "user?" + url.Values{"user": {name}}.Encode() }
 
 // password returns the password of a form; none if its field is empty.
-func (r *request) password() (p security.NewPassword) {
+func (r *request) password() (p users.NewPassword) {
 	if text := r.PostForm.Get("password"); text != "" {
 		p.Clear = new(token.SecretFrom(text))
 	}
@@ -82,14 +83,14 @@ func (c *console) createUser(r *request) (done, error) {
 	if err = cmp.Or(r.refuseTokens("user"), err); err != nil {
 		return done{}, err
 	}
-	there, err := c.Security.Users(r.Context(), r.who, []string{name})
+	there, err := c.Store.Users.Users(r.Context(), r.who, []string{name})
 	if err == nil && len(there) > 0 {
 		err = inField("user", exists("user", name))
 	}
 	if err != nil {
 		return done{}, err
 	}
-	created, err := c.Security.PutUser(security.IfAbsent(r.Context()), r.who, security.UserChange{Username: name, Password: r.password(), Roles: roles, Enabled: true})
+	created, err := c.Store.Users.PutUser(auth.IfAbsent(r.Context()), r.who, users.UserChange{Username: name, Password: r.password(), Roles: roles, Enabled: true})
 	if err == nil && !created {
 		err = replaced("user", name)
 	}
@@ -106,7 +107,7 @@ func (c *console) changeUser(r *request) (done, error) {
 	if !changed {
 		return done{next: userLink(u.Username), notice: sameRoles}, err
 	}
-	_, err = c.Security.PutUser(security.IfMatch(r.Context(), u.ETag()), r.who, security.UserChange{
+	_, err = c.Store.Users.PutUser(auth.IfMatch(r.Context(), u.ETag()), r.who, users.UserChange{
 		Username: u.Username, Roles: roles, FullName: u.FullName, Email: u.Email, Metadata: u.Metadata, Enabled: u.Enabled,
 	})
 	return done{next: userLink(u.Username), notice: "The roles of " + u.Username + " were changed."}, err
@@ -117,7 +118,7 @@ func (c *console) changePassword(r *request) (done, error) {
 	if name == "" { // ChangePassword would change the caller's
 		return done{}, errForm
 	}
-	err := c.Security.ChangePassword(r.Context(), r.who, name, r.password())
+	err := c.Store.Users.ChangePassword(r.Context(), r.who, name, r.password())
 	return done{next: userLink(name), notice: "The password of " + name + " was changed. The previous one, and every session that was started with it, ended."}, err
 }
 
@@ -127,7 +128,7 @@ func (c *console) enableUser(r *request) (done, error) {
 	if err != nil {
 		return done{}, errForm
 	}
-	if err := c.Security.SetUserEnabled(r.Context(), r.who, name, enabled); err != nil {
+	if err := c.Store.Users.SetUserEnabled(r.Context(), r.who, name, enabled); err != nil {
 		return done{}, err
 	}
 	if enabled {
@@ -146,7 +147,7 @@ func (c *console) askDeleteUser(r *request) (question, error) {
 
 func (c *console) deleteUser(r *request) (done, error) {
 	name := r.PostForm.Get("user")
-	found, err := c.Security.DeleteUser(r.Context(), r.who, name)
+	found, err := c.Store.Users.DeleteUser(r.Context(), r.who, name)
 	if err == nil && !found {
 		err = absent("user", name)
 	}

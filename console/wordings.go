@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/security"
+	"jeton/auth"
 )
 
 // wordings maps error messages of package security to the form fields that they are about. The messages are written for
@@ -89,13 +89,13 @@ var wordings = []struct {
 
 // mistakesIn returns the reasons why package security has refused a form. text is the console's explanation of err.
 func mistakesIn(err error, text string) (mistakes []mistake) {
-	if invalid, ok := errors.AsType[*security.ValidationError](err); ok {
+	if invalid, ok := errors.AsType[*auth.ValidationError](err); ok {
 		for _, message := range invalid.Reasons {
 			mistakes = append(mistakes, mistake{sentence(errors.New(message)), fieldsIn(message), anyRow})
 		}
 		return mistakes
 	}
-	if denied, ok := errors.AsType[*security.PermissionError](err); ok {
+	if denied, ok := errors.AsType[*auth.PermissionError](err); ok {
 		return []mistake{{text, fieldsIn(denied.Outside), anyRow}}
 	}
 	if known := badRequest(err); known != nil {

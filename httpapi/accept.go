@@ -13,8 +13,8 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"jeton/auth"
 	"jeton/internal/system/sockets"
-	"jeton/security"
 )
 
 // All responses share these header values, so nothing may modify them.
@@ -30,7 +30,7 @@ func (s *server) accept(next echo.HandlerFunc) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		hr, response := c.Request(), c.Response()
 		authorization := hr.Header.Get("Authorization")
-		s.security.Throttle(authorization)
+		s.auth.Throttle(authorization)
 		start := time.Now()
 		response.Writer = &responseWriter{ResponseWriter: response.Writer, response: response}
 		r := requestOf(c)
@@ -66,11 +66,11 @@ func (s *server) accept(next echo.HandlerFunc) echo.HandlerFunc {
 
 // begin returns the context in which the domain serves the request. It has a deadline, describes
 // the request to the audit log, and fills in r.report.
-func (r *request) begin(hr *http.Request, timeout time.Duration, about *security.Request) (context.Context, context.CancelFunc) {
+func (r *request) begin(hr *http.Request, timeout time.Duration, about *auth.Request) (context.Context, context.CancelFunc) {
 	about.Source, about.Address = sockets.Source(hr.RemoteAddr), hr.RemoteAddr
 	about.ID, about.OpaqueID, about.Method = r.id, r.opaqueID, r.method
 	timed := &lazyDeadline{current: hr.Context(), deadline: time.Now().Add(timeout)}
-	ctx, report := security.WithReport(security.WithRequest(timed, about))
+	ctx, report := auth.WithReport(auth.WithRequest(timed, about))
 	r.report = report
 	return ctx, timed.cancel
 }
@@ -80,7 +80,7 @@ func (s *server) identify(ctx context.Context, r *request, runAs string) (err er
 	if r.client != nil {
 		r.who, err = s.authenticateClient(ctx, *r.client, runAs)
 	} else {
-		r.who, err = s.security.Authenticate(ctx, r.authorization, runAs)
+		r.who, err = s.auth.Authenticate(ctx, r.authorization, runAs)
 	}
 	r.read = r.report.Read() // before the handler looks up anything else
 	return err

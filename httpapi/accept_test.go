@@ -24,7 +24,7 @@ func get(h http.Handler, uri string, headers ...string) *http.Response {
 
 func TestAGuessInAFloodPausesBeforeItIsRouted(t *testing.T) {
 	w := newWorld()
-	h := New(Config{Security: w.Service, Admin: w.admin})
+	h := New(w.with(Config{}))
 	guess := "Authorization: Bearer " + token.Bearer{Namespace: "elastic", Service: "kibana", Name: "guess", Secret: token.NewSecret()}.Encode()
 	synctest.Test(t, func(t *testing.T) {
 		for range 200 {

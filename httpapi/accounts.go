@@ -3,7 +3,7 @@ package httpapi
 import (
 	"context"
 
-	"jeton/security"
+	"jeton/store/records"
 )
 
 type builtInAccount struct {
@@ -13,11 +13,11 @@ type builtInAccount struct {
 
 type userManagedAccount struct {
 	Type string `json:"type"`
-	security.AccountSettings
-	CreatedBy *security.Author `json:"created_by,omitempty"`
-	CreatedAt int64            `json:"created_at,omitempty"`
-	UpdatedBy *security.Author `json:"updated_by,omitempty"`
-	UpdatedAt int64            `json:"updated_at,omitempty"`
+	records.AccountSettings
+	CreatedBy *records.Author `json:"created_by,omitempty"`
+	CreatedAt int64           `json:"created_at,omitempty"`
+	UpdatedBy *records.Author `json:"updated_by,omitempty"`
+	UpdatedAt int64           `json:"updated_at,omitempty"`
 }
 
 func (s *server) serviceAccounts(ctx context.Context, r *request) (answer, error) {
@@ -25,10 +25,10 @@ func (s *server) serviceAccounts(ctx context.Context, r *request) (answer, error
 	if list, given := r.params["type"]; given {
 		types = append([]string{}, namesOf(list)...)
 	}
-	accounts, err := s.security.ServiceAccounts(ctx, r.who, r.segment("namespace"), r.segment("service"), types)
+	accounts, err := s.store.Records.ServiceAccounts(ctx, r.who, r.segment("namespace"), r.segment("service"), types)
 	body := make(object, 0, len(accounts))
 	for _, a := range accounts {
-		if a.Type == security.BuiltIn {
+		if a.Type == records.BuiltIn {
 			body = append(body, member{a.Principal, builtInAccount{a.Type, a.Role}})
 		} else {
 			body = append(body, member{a.Principal, userManagedOf(a)})
@@ -37,7 +37,7 @@ func (s *server) serviceAccounts(ctx context.Context, r *request) (answer, error
 	return ok(body), err
 }
 
-func userManagedOf(a security.ServiceAccount) userManagedAccount {
+func userManagedOf(a records.ServiceAccount) userManagedAccount {
 	a.Roles = orEmpty(a.Roles)
 	return userManagedAccount{
 		Type: a.Type, AccountSettings: a.AccountSettings,
@@ -69,7 +69,7 @@ type queriedAccount struct {
 }
 
 func (s *server) queryServiceAccounts(ctx context.Context, r *request) (answer, error) {
-	page, err := s.security.QueryServiceAccounts(ctx, r.who, r.body)
+	page, err := s.store.Records.QueryServiceAccounts(ctx, r.who, r.body)
 	body := queriedAccounts{Total: page.Total, Count: len(page.Hits), Accounts: make([]queriedAccount, 0, len(page.Hits))}
 	for _, hit := range page.Hits {
 		body.Accounts = append(body.Accounts, queriedAccount{hit.Value.Principal, userManagedOf(hit.Value), hit.Sort})

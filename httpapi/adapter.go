@@ -6,8 +6,8 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"jeton/auth"
 	"jeton/model/account"
-	"jeton/security"
 )
 
 // takeTurn waits until this expensive read request may use a core. All of them together use at most
@@ -15,7 +15,7 @@ import (
 // and Raft, and the cluster would lose its leader.
 func (s *server) takeTurn(ctx context.Context, caller string) (done func(), err error) {
 	if done, err = s.turns.Take(ctx, caller); err != nil {
-		return nil, security.ErrOverloaded
+		return nil, auth.ErrOverloaded
 	}
 	return done, nil
 }
@@ -51,7 +51,7 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 			return err
 		}
 		hr := c.Request()
-		ctx, cancel := r.begin(hr, timeout, &security.Request{HasBody: hr.ContentLength != 0, URL: r})
+		ctx, cancel := r.begin(hr, timeout, &auth.Request{HasBody: hr.ContentLength != 0, URL: r})
 		defer cancel()
 		r.showsReport = true
 
@@ -64,11 +64,11 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 		switch {
 		case r.assertion != nil:
 			err = s.identifyByAssertion(ctx, r)
-		case rt.guard && s.security.Lender().Knows(hr.Header.Get(guardHeader)): // may only end that session
+		case rt.guard && s.protect.KnowsGuard(hr.Header.Get(guardHeader)): // may only end that session
 		case rt.guard:
-			r.who, err = s.security.AuthenticateGuard(ctx, guardedService(r), r.authorization)
+			r.who, err = s.protect.AuthenticateGuard(ctx, guardedService(r), r.authorization)
 			if err != nil && s.releasesSession(hr, r) {
-				r.who, err = security.Identity{}, nil
+				r.who, err = auth.Identity{}, nil
 			}
 		case rt.path == logoutPath: // its handler authenticates, because it also takes a session that is refused
 		case !rt.open:
@@ -81,7 +81,7 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 			if namespace, ok := r.segments["namespace"]; ok {
 				action = account.TokenAction(namespace, action)
 			}
-			if err := s.security.AuthorizeEarly(ctx, r.who, r.segment("username"), action); err != nil {
+			if err := s.auth.AuthorizeEarly(ctx, r.who, r.segment("username"), action); err != nil {
 				return err
 			}
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 func (s *server) members(ctx context.Context, r *request) (answer, error) {
-	info, err := s.admin.Nodes(ctx, r.who)
+	info, err := s.ops.Nodes(ctx, r.who)
 	return ok(membersOf(info)), err
 }
 
@@ -63,7 +63,7 @@ func (s *server) createJoinToken(ctx context.Context, r *request) (answer, error
 	if err != nil {
 		return answer{}, err
 	}
-	t, err := s.admin.CreateJoinToken(ctx, r.who, ttl)
+	t, err := s.ops.CreateJoinToken(ctx, r.who, ttl)
 	return ok(response.JoinToken{Value: t.Value, Expires: t.Expires.UTC().Truncate(time.Second)}), err
 }
 
@@ -80,19 +80,19 @@ func (r *request) decodeTTL() (time.Duration, error) {
 }
 
 func (s *server) removeNode(ctx context.Context, r *request) (answer, error) {
-	return ok(acknowledged{true}), s.admin.RemoveNode(ctx, r.who, r.segment("name"))
+	return ok(acknowledged{true}), s.ops.RemoveNode(ctx, r.who, r.segment("name"))
 }
 
 func (s *server) promoteNode(ctx context.Context, r *request) (answer, error) {
-	return ok(acknowledged{true}), s.admin.PromoteNode(ctx, r.who, r.segment("name"))
+	return ok(acknowledged{true}), s.ops.PromoteNode(ctx, r.who, r.segment("name"))
 }
 
 func (s *server) demoteNode(ctx context.Context, r *request) (answer, error) {
-	return ok(acknowledged{true}), s.admin.DemoteNode(ctx, r.who, r.segment("name"))
+	return ok(acknowledged{true}), s.ops.DemoteNode(ctx, r.who, r.segment("name"))
 }
 
 func (s *server) leave(ctx context.Context, r *request) (answer, error) {
-	return ok(acknowledged{true}), s.admin.Leave(ctx, r.who)
+	return ok(acknowledged{true}), s.ops.Leave(ctx, r.who)
 }
 
 // transferLeadership takes an optional `node`, the name of a voter.
@@ -101,5 +101,5 @@ func (s *server) transferLeadership(ctx context.Context, r *request) (answer, er
 	if err := r.decodeBody("transfer_request", map[string]any{"node": &node}); err != nil {
 		return answer{}, err
 	}
-	return ok(acknowledged{true}), s.admin.TransferLeadership(ctx, r.who, node)
+	return ok(acknowledged{true}), s.ops.TransferLeadership(ctx, r.who, node)
 }

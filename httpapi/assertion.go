@@ -10,9 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/auth"
 	"jeton/model/token"
 	"jeton/model/workload"
-	"jeton/security"
+	"jeton/store/oauth"
 )
 
 // The ways to send a JWT to the standard endpoints: RFC 7523, RFC 8693, and SPIFFE's draft.
@@ -30,7 +31,7 @@ var (
 
 // readAssertion returns the JWT with which a form authenticates, or nil. Besides the standard
 // parameters, it may be the client's secret or a bearer token.
-func (r *request) readAssertion(header string) (*security.Assertion, error) {
+func (r *request) readAssertion(header string) (*auth.Assertion, error) {
 	granted, err := r.grantedJWT()
 	if err != nil {
 		return nil, err
@@ -60,7 +61,7 @@ func (r *request) readAssertion(header string) (*security.Assertion, error) {
 	case id != "" && name != "" && !sameParameter(name, id):
 		return nil, badForm("client_id and the header Authorization name different clients")
 	}
-	return &security.Assertion{JWT: token.SecretFrom(jwts[0]), Account: unescaped(cmp.Or(id, name))}, nil
+	return &auth.Assertion{JWT: token.SecretFrom(jwts[0]), Account: unescaped(cmp.Or(id, name))}, nil
 }
 
 // headerCredentials returns the name and password of the scheme Basic, or the token of another.
@@ -104,7 +105,7 @@ func (r *request) grantedJWT() (string, error) {
 // identifyByAssertion is identify for a form with a JWT. At the token endpoint, the exchange does that.
 func (s *server) identifyByAssertion(ctx context.Context, r *request) (err error) {
 	if r.route.path != standardTokenPath {
-		r.who, err = s.security.AuthenticateAssertion(ctx, *r.assertion)
+		r.who, err = s.auth.AuthenticateAssertion(ctx, *r.assertion)
 		r.read = r.report.Read()
 	}
 	return err
@@ -112,17 +113,17 @@ func (s *server) identifyByAssertion(ctx context.Context, r *request) (err error
 
 // exchangeJWT is createAccessToken for a request with a JWT.
 func (s *server) exchangeJWT(ctx context.Context, r *request) (answer, error) {
-	t, err := s.security.ExchangeJWT(ctx, *r.assertion, r.accessRequest())
+	t, err := s.store.OAuth.ExchangeJWT(ctx, *r.assertion, r.accessRequest())
 	r.who, r.read = t.Authentication, r.report.Read()
 	s.logTokenLimit(r, err)
 	grant := r.form.Get("grant_type")
-	if e, ok := errors.AsType[*security.AuthenticationError](err); ok && e.Kind == security.BadJWT {
+	if e, ok := errors.AsType[*auth.AuthenticationError](err); ok && e.Kind == auth.BadJWT {
 		r.refusedJWT = !e.Temporary
 		switch {
 		case e.Temporary:
 			err = flat(http.StatusServiceUnavailable, e.Reason)
 		case grant == jwtGrant:
-			err = &security.GrantError{Code: "invalid_grant", Description: e.Reason}
+			err = &oauth.GrantError{Code: "invalid_grant", Description: e.Reason}
 		case grant == exchangeGrant:
 			err = badForm(e.Reason)
 		}
@@ -135,7 +136,7 @@ func (s *server) exchangeJWT(ctx context.Context, r *request) (answer, error) {
 }
 
 // setWorkloadHeaders names the trust that has admitted the caller, and the JWT's subject.
-func setWorkloadHeaders(h http.Header, who security.Identity) {
+func setWorkloadHeaders(h http.Header, who auth.Identity) {
 	if w := who.Workload; w != nil {
 		values := []string{w.Trust, percentEncoded(w.Subject)}
 		h["X-Jeton-Trust"], h["X-Jeton-Subject"] = values[:1:1], values[1:]

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth"
 	"jeton/internal/testing/testissuer"
-	"jeton/security"
 )
 
 const clusterURL = "https://jeton.example"
@@ -24,8 +24,8 @@ type workloads struct {
 }
 
 func newWorkloads(t *testing.T) workloads {
-	world := newWorld(func(c *security.Config) { c.Now = time.Now })
-	w := workloads{testissuer.Offline("https://ci.example", "ES256"), t, New(Config{Security: world.Service, Admin: world.admin, TokenService: true})}
+	world := newWorld(func(c *auth.Config) { c.Now = time.Now })
+	w := workloads{testissuer.Offline("https://ci.example", "ES256"), t, New(world.with(Config{TokenService: true}))}
 	for _, put := range [][2]string{
 		{settingsPath, `{"persistent":{"oauth.issuer":"` + clusterURL + `"}}`},
 		{"/_jeton/issuer/ci", fmt.Sprintf(`{"url":%q,"jwks":%s}`, w.URL, w.JWKS())},

@@ -74,7 +74,7 @@ func (s *server) searchAudit(ctx context.Context, r *request) (answer, error) {
 	q.Limit, _ = strconv.Atoi(r.params["limit"])
 	q.Since, _ = parseMoment("since", r.params["since"])
 	q.Until, _ = parseMoment("until", r.params["until"])
-	result, err := s.security.SearchAudit(ctx, r.who, q)
+	result, err := s.ops.SearchAudit(ctx, r.who, q)
 	events := make([]auditEvent, len(result.Records))
 	for i, e := range result.Records {
 		d := e.Decision()

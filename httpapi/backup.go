@@ -10,11 +10,11 @@ import (
 	"net/http"
 	"time"
 
+	"jeton/auth"
 	"jeton/httpapi/response"
 	"jeton/internal/codes"
 	"jeton/model/token"
 	"jeton/ops"
-	"jeton/security"
 )
 
 // saveBackup streams a backup. With a `passphrase`, the backup includes the CA's key, encrypted.
@@ -24,7 +24,7 @@ func (s *server) saveBackup(ctx context.Context, r *request) (answer, error) {
 	if err := r.decodeBody("backup_request", map[string]any{"passphrase": &passphrase}); err != nil {
 		return answer{}, err
 	}
-	b, err := s.admin.SaveBackup(ctx, r.who, token.SecretFrom(passphrase))
+	b, err := s.ops.SaveBackup(ctx, r.who, token.SecretFrom(passphrase))
 	return answer{status: http.StatusOK, stream: func(w io.Writer) error {
 		_, err := b.WriteTo(w)
 		return err
@@ -48,7 +48,7 @@ func (s *server) restoreBackup(ctx context.Context, r *request) (answer, error) 
 	if err != nil {
 		return answer{}, err
 	}
-	report, err := s.admin.RestoreBackup(ctx, r.who, ops.RestoreRequest{
+	report, err := s.ops.RestoreBackup(ctx, r.who, ops.RestoreRequest{
 		ID:         r.params["id"],
 		BringBack:  r.flag("bring_back"),
 		DryRun:     r.flag("dry_run"),
@@ -70,7 +70,7 @@ func restoreFault(err error) error {
 
 // lastRestore reports what the restore with this id did, or the last one.
 func (s *server) lastRestore(ctx context.Context, r *request) (answer, error) {
-	report, err := s.admin.LastRestore(ctx, r.who, r.segment("id"))
+	report, err := s.ops.LastRestore(ctx, r.who, r.segment("id"))
 	return ok(restoreBodyOf(report)), err
 }
 
@@ -152,7 +152,7 @@ func restoreUnknown(_ *request, e *ops.RestoreError) *fault {
 	return &fault{
 		status: http.StatusInternalServerError,
 		kind:   "outcome_unknown_exception",
-		reason: security.ErrOutcomeUnknown.Error() + ": the restore may or may not have happened. To find out, look at GET " + restorePath + "/" + e.ID +
+		reason: auth.ErrOutcomeUnknown.Error() + ": the restore may or may not have happened. To find out, look at GET " + restorePath + "/" + e.ID +
 			". Whatever that shows, a node may still use the previous state until this request succeeds: send it again with [?id=" + e.ID + "], which is safe",
 		extra: object{{"restore_id", e.ID}},
 	}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"jeton/auth"
 	"jeton/ops"
-	"jeton/security"
 )
 
 // unlocked is the line that goes before a backup of the world's.
@@ -45,7 +45,7 @@ func TestThePassphraseIsInALineBeforeTheBackup(t *testing.T) {
 func TestARestoreHasItsOwnSizeLimit(t *testing.T) {
 	w := newWorld()
 	backup := w.backup()
-	address := serve(t, Config{Security: w.Service, Admin: w.admin, MaxContentLength: 16})
+	address := serve(t, w.with(Config{MaxContentLength: 16}))
 	const head = "POST /_jeton/backup/_restore?id=r1 HTTP/1.1\r\nHost: jeton\r\nConnection: close\r\nAuthorization: " + asElastic + "\r\n"
 	if a := send(t, address, "POST", head+"Content-Length: "+strconv.Itoa(len(backup))+"\r\n\r\n"+backup); a.status != http.StatusOK {
 		t.Errorf("%d %s", a.status, a.body)
@@ -58,9 +58,9 @@ func TestARestoreHasItsOwnSizeLimit(t *testing.T) {
 
 func TestTheReportOfARestoreCanBeReadAgain(t *testing.T) {
 	w := newWorld()
-	address, backup := serve(t, Config{Security: w.Service, Admin: w.admin}), w.backup()
+	address, backup := serve(t, w.with(Config{})), w.backup()
 	const restore = "POST /_jeton/backup/_restore?id=r1&bring_back"
-	f, _ := describe(&request{}, &ops.RestoreError{ID: "r1", Err: security.ErrOutcomeUnknown})
+	f, _ := describe(&request{}, &ops.RestoreError{ID: "r1", Err: auth.ErrOutcomeUnknown})
 	if f.kind != "outcome_unknown_exception" || !strings.HasSuffix(f.reason, "send it again with [?id=r1], which is safe") {
 		t.Errorf("%+v", f)
 	}
@@ -104,7 +104,7 @@ func TestAnIncompleteBackupIsNotACompleteResponse(t *testing.T) {
 
 func TestABackupAboveTheLimitIsRefusedBeforeItIsSent(t *testing.T) {
 	w := newWorld()
-	address := serve(t, Config{Security: w.Service, Admin: w.admin})
+	address := serve(t, w.with(Config{}))
 	const head = "POST /_jeton/backup/_restore?dry_run HTTP/1.1\r\nHost: jeton\r\nExpect: 100-continue\r\nAuthorization: " + asElastic + "\r\n"
 	a := send(t, address, "POST", head+"Content-Length: "+strconv.Itoa(513<<20)+"\r\n\r\n")
 	if a.status != http.StatusRequestEntityTooLarge || !strings.Contains(a.body, "larger than 512 MiB") {

@@ -24,7 +24,7 @@ func BenchmarkCredentials(b *testing.B) {
 		must(err)
 		must(w.log.state.Apply(w.log.state.Index()+1, entry))
 	}
-	h := New(Config{Security: w.Service, Admin: w.admin})
+	h := New(w.with(Config{}))
 	for _, query := range []string{"", "?detail", "?pretty"} {
 		b.Run(query, func(b *testing.B) {
 			b.ReportAllocs()

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth"
 	"jeton/internal/overload"
 	"jeton/internal/system/sockets"
-	"jeton/security"
 )
 
 func askHandler(h http.Handler, method, uri, body string) *httptest.ResponseRecorder {
@@ -32,7 +32,7 @@ func askHandlerAs(h http.Handler, authorization, method, uri, body string) *http
 func (w *world) ask(request string) *httptest.ResponseRecorder {
 	method, rest, _ := strings.Cut(request, " ")
 	uri, body, _ := strings.Cut(rest, " ")
-	return askHandler(New(Config{Security: w.Service, Admin: w.admin}), method, uri, body)
+	return askHandler(New(w.with(Config{})), method, uri, body)
 }
 
 func TestRecordsAreStoredAsSent(t *testing.T) {
@@ -151,7 +151,7 @@ func FuzzBodiesOfRoutes(f *testing.F) {
 		f.Add(body)
 	}
 	w := newWorld()
-	handler := New(Config{Security: w.Service, Admin: w.admin})
+	handler := New(w.with(Config{}))
 	f.Fuzz(func(t *testing.T, body string) {
 		for method, rt := range eachRoute {
 			if rt.body == noBody || rt.path == backupPath { // a backup is not JSON
@@ -188,7 +188,7 @@ func TestAByteOrderMarkBeforeABodyIsSkipped(t *testing.T) {
 		t.Errorf("%d %s", a.Code, a.Body)
 	}
 	credentials := base64.StdEncoding.EncodeToString([]byte("mary:" + mark + "secret\r\n"))
-	if _, err := w.Authenticate(t.Context(), "Basic "+credentials, ""); err != nil {
+	if _, err := w.Core.Service.Authenticate(t.Context(), "Basic "+credentials, ""); err != nil {
 		t.Error(err)
 	}
 	if a := w.ask("POST /_jeton/nodes/_local/_leave " + mark); a.Code != http.StatusOK {
@@ -225,7 +225,7 @@ func TestAQueryMayBeSentInTheURL(t *testing.T) {
 // Proxies log URLs.
 func TestABodyThatMayHoldASecretIsNeverTakenFromTheURL(t *testing.T) {
 	w := newWorld()
-	handler := New(Config{Security: w.Service, Admin: w.admin})
+	handler := New(w.with(Config{}))
 	for method, rt := range eachRoute {
 		if rt.body == noBody || strings.Contains(rt.path, "_has_privileges") || strings.HasPrefix(rt.path, queryPath) {
 			continue
@@ -245,7 +245,7 @@ func TestABodyThatMayHoldASecretIsNeverTakenFromTheURL(t *testing.T) {
 // slowWorld returns a world whose node has to ask the leader about large requests. The leader
 // answers when answer is closed.
 func slowWorld() (w *world, asked, answer chan struct{}) {
-	w = newWorld(func(c *security.Config) { c.AuthTimeout = time.Minute })
+	w = newWorld(func(c *auth.Config) { c.AuthTimeout = time.Minute })
 	asked, answer = make(chan struct{}, 2), make(chan struct{})
 	w.log.onRound = func(ctx context.Context) {
 		asked <- struct{}{}
@@ -278,7 +278,7 @@ func largeRequest() string {
 
 func TestLargeRequestsWaitOnlyForEachOther(t *testing.T) {
 	w, asked, answer := slowWorld()
-	s := newServer(Config{Security: w.Service, Admin: w.admin})
+	s := newServer(w.with(Config{}))
 	s.turns = overload.NewTurns(1)
 	h := s.handler()
 	first := make(chan int)
@@ -306,7 +306,7 @@ func TestLargeRequestsWaitOnlyForEachOther(t *testing.T) {
 
 func TestTheNumberOfLargeBodiesIsLimited(t *testing.T) {
 	w, asked, answer := slowWorld()
-	s := newServer(Config{Security: w.Service, Admin: w.admin})
+	s := newServer(w.with(Config{}))
 	s.largeBodies = sockets.NewLimiter(2) // one for each of two callers
 	s.turns = overload.NewTurns(2)
 	h := s.handler()

@@ -13,7 +13,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"jeton/security"
+	"jeton/auth"
 )
 
 // limitBodyTime gives a body the server's request timeout to arrive, even if it is only
@@ -107,7 +107,7 @@ func (s *server) readLarge(ctx context.Context, c echo.Context, caller string, f
 	arrived = true
 	reading.Unlock()
 	if _, ok := place.Hold(); !ok {
-		return nil, security.ErrOverloaded
+		return nil, auth.ErrOverloaded
 	}
 	return rest, err
 }
@@ -147,7 +147,7 @@ func (s *server) bodyFault(err error) error {
 	_, tooLong := errors.AsType[*http.MaxBytesError](err)
 	_, known := errors.AsType[*fault](err)
 	switch {
-	case known, errors.Is(err, security.ErrOverloaded):
+	case known, errors.Is(err, auth.ErrOverloaded):
 		return err
 	case misencoded(err):
 		return flat(http.StatusBadRequest, "the request's body is not compressed as its Content-Encoding header says")

@@ -9,12 +9,12 @@ import (
 )
 
 func (s *server) caStatus(ctx context.Context, r *request) (answer, error) {
-	status, err := s.admin.CAStatus(ctx, r.who)
+	status, err := s.ops.CAStatus(ctx, r.who)
 	return ok(caBodyOf(status)), err
 }
 
 func (s *server) caCertificates(ctx context.Context, _ *request) (answer, error) {
-	certificates, err := s.admin.CACertificates(ctx)
+	certificates, err := s.ops.CACertificates(ctx)
 	return ok(object{{"certificate", certificates}}), err
 }
 
@@ -24,7 +24,7 @@ func (s *server) rotateCA(ctx context.Context, r *request) (answer, error) {
 	if err := r.decodeBody("ca_rotation_request", map[string]any{"prepare": &prepare}); err != nil {
 		return answer{}, err
 	}
-	return ok(acknowledged{true}), s.admin.RotateCA(ctx, r.who, prepare)
+	return ok(acknowledged{true}), s.ops.RotateCA(ctx, r.who, prepare)
 }
 
 func caBodyOf(status ops.CAStatus) response.CA {

@@ -80,7 +80,7 @@ func (s *server) catNodes(ctx context.Context, r *request) (answer, error) {
 	if len(shown) == 0 {
 		return answer{}, illegalArgument("unknown columns [%s]: GET /_cat/nodes?help lists the known ones", r.params["h"])
 	}
-	info, err := s.admin.Nodes(ctx, r.who)
+	info, err := s.ops.Nodes(ctx, r.who)
 	nodes := slices.Clone(info.Nodes)
 	sortNodes(nodes, r.params["s"])
 	if r.wantsCatJSON() {

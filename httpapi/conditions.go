@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/security"
+	"jeton/auth"
 )
 
 // maxETags limits the list in a header, because each ETag costs an attempt at the change.
@@ -41,12 +41,12 @@ func conditional(next handler) handler {
 		case etags != nil && absent != nil:
 			return answer{}, illegalArgument("[if_match] and [if_none_match] exclude each other")
 		case absent != nil:
-			return next(s, security.IfAbsent(ctx), r)
+			return next(s, auth.IfAbsent(ctx), r)
 		case etags == nil:
 			return next(s, ctx, r)
 		}
 		for _, etag := range etags { // a command carries one ETag, and a failed attempt changes nothing
-			if a, err = next(s, security.IfMatch(ctx, etag), r); !errors.Is(err, security.ErrPreconditionFailed) {
+			if a, err = next(s, auth.IfMatch(ctx, etag), r); !errors.Is(err, auth.ErrPreconditionFailed) {
 				break
 			}
 		}

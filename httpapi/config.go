@@ -9,10 +9,11 @@ import (
 	"strconv"
 	"strings"
 
+	"jeton/auth"
 	"jeton/httpapi/response"
 	"jeton/internal/codes"
 	"jeton/model/resource"
-	"jeton/security"
+	"jeton/store/records"
 )
 
 func (s *server) config(ctx context.Context, r *request) (answer, error) {
@@ -22,7 +23,7 @@ func (s *server) config(ctx context.Context, r *request) (answer, error) {
 			return answer{}, err
 		}
 	}
-	roles, records, err := s.security.ConfiguredSeq(ctx, r.who, name)
+	roles, records, err := s.store.Records.ConfiguredSeq(ctx, r.who, name)
 	all := func(yield func(response.Record) bool) {
 		for _, role := range roles {
 			if !yield(response.Record{Kind: response.RoleRecord, Name: role.Name, ETag: role.ETag, Body: rawJSON(role.Value)}) {
@@ -54,11 +55,11 @@ func rawJSON(record any) json.RawMessage {
 }
 
 func (s *server) confirmRevocations(ctx context.Context, r *request) (answer, error) {
-	var of security.Revocations
+	var of auth.Revocations
 	if err := r.decodeBody("confirm_revocations_request", map[string]any{"accounts": &of.Accounts, "services": &of.Services, "all": &of.All}); err != nil {
 		return answer{}, err
 	}
-	return ok(acknowledged{true}), s.security.ConfirmRevocations(ctx, r.who, of)
+	return ok(acknowledged{true}), s.auth.ConfirmRevocations(ctx, r.who, of)
 }
 
 const (
@@ -68,7 +69,7 @@ const (
 
 // checkChanges says what would happen to each change. It decodes a body as the change's route does.
 func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
-	rehearsal, err := s.security.Rehearse(ctx, r.who)
+	rehearsal, err := s.store.Records.Rehearse(ctx, r.who)
 	if err != nil {
 		return answer{}, err
 	}
@@ -85,7 +86,7 @@ func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
 		}
 		f, known := describe(r, err)
 		s.logFailure(ctx, r, err, known)
-		if e, ok := errors.AsType[*security.ValidationError](err); ok {
+		if e, ok := errors.AsType[*auth.ValidationError](err); ok {
 			return r.redact(strings.Join(e.Reasons, "; ")) // without Elasticsearch's numbering
 		}
 		return f.reason
@@ -113,22 +114,22 @@ func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
 	return ok(body), nil
 }
 
-func rehearse(ctx context.Context, rehearsal *security.Rehearsal, c response.Record) security.Verdict {
+func rehearse(ctx context.Context, rehearsal *records.Rehearsal, c response.Record) records.Verdict {
 	switch kind, deletes := resource.Find(string(c.Kind)), c.Body == nil; {
 	case c.Kind == response.RoleRecord && !deletes:
 		return rehearsal.PutRole(ctx, c.Name, c.Body)
 	case kind != nil && !deletes:
 		body, err := decodeRecord(kind, c.Body)
 		if err != nil {
-			return security.Verdict{Err: err}
+			return records.Verdict{Err: err}
 		}
 		settings, err := kind.Decode(body)
 		if err != nil {
-			return security.Verdict{Err: err}
+			return records.Verdict{Err: err}
 		}
 		return rehearsal.Put(ctx, kind, kind.Split(c.Name), settings)
 	case kind != nil && kind.Prunable():
 		return rehearsal.Delete(ctx, kind, kind.Split(c.Name))
 	}
-	return security.Verdict{Err: codes.UnknownKind.Wrap(illegalArgument("a change must put a role, an issuer, an account or a trust, or delete an account or a trust"))}
+	return records.Verdict{Err: codes.UnknownKind.Wrap(illegalArgument("a change must put a role, an issuer, an account or a trust, or delete an account or a trust"))}
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"jeton/security"
+	"jeton/auth"
 )
 
 // The browser console is a handler of its own, because its forms and pages have nothing in
@@ -31,7 +31,7 @@ func (s *server) answerPage(c echo.Context, pages http.Handler) error {
 	if err := s.awaitTurn(c.Request(), r); err != nil {
 		return c.String(http.StatusServiceUnavailable, err.Error())
 	}
-	about := &security.Request{HasBody: c.Request().ContentLength != 0}
+	about := &auth.Request{HasBody: c.Request().ContentLength != 0}
 	ctx, cancel := r.begin(c.Request(), s.requestTimeout, about)
 	defer cancel()
 	hr := c.Request().WithContext(ctx)
@@ -77,7 +77,7 @@ func signInResult(status int, read string) *Authentication {
 // in them, and the query may have what somebody typed into a search field.
 type consoleURL struct{ *http.Request }
 
-// AuditedURL implements security.Request.URL.
+// AuditedURL implements auth.Request.URL.
 func (u consoleURL) AuditedURL() (path, query string) {
 	_, path, _ = strings.Cut(u.Pattern, " ")
 	return cmp.Or(strings.TrimSuffix(path, "{$}"), consolePath), ""

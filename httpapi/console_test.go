@@ -11,7 +11,7 @@ func TestASignInCountsAsAnAuthenticationIfACredentialWasChecked(t *testing.T) {
 	for status, want := range map[int]string{303: OutcomeAccepted, 401: OutcomeRefused, 503: OutcomeUndecided, 403: "", 413: ""} {
 		got := ""
 		s := newServer(Config{
-			Security: newWorld().Service,
+			Auth: newWorld().Core.Service,
 			Console: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				r.Pattern = "POST " + consoleSignIn
 				w.WriteHeader(status)

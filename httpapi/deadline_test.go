@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"jeton/security"
+	"jeton/auth"
 )
 
 func TestARequestSetsItsOwnTimeout(t *testing.T) {
@@ -20,14 +20,14 @@ func TestARequestSetsItsOwnTimeout(t *testing.T) {
 		"/_jeton/backup/_restore?timeout=1d":             MaxTimeout,
 		"/_jeton/backup/_restore?timeout=9999999999999d": MaxTimeout,
 	} {
-		w := newWorld(func(c *security.Config) { c.AuthTimeout = 2 * MaxTimeout })
+		w := newWorld(func(c *auth.Config) { c.AuthTimeout = 2 * MaxTimeout })
 		synctest.Test(t, func(t *testing.T) {
 			var given time.Duration
 			w.log.onRound = func(ctx context.Context) {
 				deadline, _ := ctx.Deadline()
 				given = time.Until(deadline)
 			}
-			h := New(Config{Security: w.Service, Admin: w.admin, RequestTimeout: 20 * time.Second})
+			h := New(w.with(Config{RequestTimeout: 20 * time.Second}))
 			if askHandler(h, "GET", uri, ""); given != want {
 				t.Errorf("%s: %v, want %v", uri, given, want)
 			}
@@ -68,7 +68,7 @@ func TestAStoppingNodeDoesNotWaitForHealth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		const stopsAfter = time.Second
-		h := New(Config{Security: w.Service, Admin: w.admin, Stopping: func() bool { return time.Since(start) >= stopsAfter }})
+		h := New(w.with(Config{Stopping: func() bool { return time.Since(start) >= stopsAfter }}))
 		a := askHandler(h, "GET", "/_cluster/health?wait_for_status=green&timeout=20s", "")
 		if took := time.Since(start); a.Code != 408 || took != stopsAfter {
 			t.Errorf("%d after %s: %s", a.Code, took, a.Body)

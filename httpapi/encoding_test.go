@@ -70,7 +70,7 @@ func TestABodyMayBeCompressed(t *testing.T) {
 
 func TestABackupMayBeCompressed(t *testing.T) {
 	w := newWorld()
-	address := serve(t, Config{Security: w.Service, Admin: w.admin})
+	address := serve(t, w.with(Config{}))
 	if a := exchange(t, address, encoded("POST /_jeton/backup/_restore", "gzip", gzipped(t, unlocked+w.backup()))); a.status != http.StatusOK {
 		t.Errorf("%d %s", a.status, a.body)
 	}

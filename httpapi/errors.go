@@ -10,14 +10,16 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/internal/capacity"
 	"jeton/internal/codes"
 	"jeton/model/account"
 	"jeton/ops"
 	"jeton/protect/fleet"
-	"jeton/security"
+	"jeton/store/oauth"
 	"jeton/store/query"
+	"jeton/store/tokens"
 )
 
 // errorTable maps the domain's errors to Elasticsearch's. The first row that matches an error,
@@ -29,34 +31,34 @@ var errorTable = []errorRow{
 	forError(func(_ *request, e *fault) *fault { return e }),
 	forError(restoreUnknown), // before what it wraps
 	forError(restoreUnconfirmed),
-	forSentinel(security.ErrOutcomeUnknown, outcomeUnknown),
-	forError(func(r *request, e *security.NotReadyError) *fault {
+	forSentinel(auth.ErrOutcomeUnknown, outcomeUnknown),
+	forError(func(r *request, e *auth.NotReadyError) *fault {
 		return unavailable("master_not_discovered_exception")(r, e)
 	}),
-	forSentinel(security.ErrNoLeader, unavailable("master_not_discovered_exception")),
-	forSentinel(security.ErrOverloaded, unavailable("es_rejected_execution_exception")),
+	forSentinel(auth.ErrNoLeader, unavailable("master_not_discovered_exception")),
+	forSentinel(auth.ErrOverloaded, unavailable("es_rejected_execution_exception")),
 	forError(func(r *request, e *capacity.DiskError) *fault { return unavailable("cluster_block_exception")(r, e) }),
 	forError(func(r *request, e *capacity.MemoryError) *fault { return unavailable("cluster_block_exception")(r, e) }),
-	forSentinel(security.ErrNotMember, unavailable("node_closed_exception")),
-	forError(func(_ *request, e *security.UpgradeError) *fault { return conflict(e) }),
-	forSentinel(security.ErrUpgradeFirst, func(_ *request, err error) *fault { return conflict(err) }),
-	forSentinel(security.ErrTokensDisabled, tokensDisabled),
-	forSentinel(security.ErrServiceAccountGrant, refusedToken),
-	forSentinel(security.ErrNothingToInvalidate, refusedToken),
+	forSentinel(auth.ErrNotMember, unavailable("node_closed_exception")),
+	forError(func(_ *request, e *auth.UpgradeError) *fault { return conflict(e) }),
+	forSentinel(auth.ErrUpgradeFirst, func(_ *request, err error) *fault { return conflict(err) }),
+	forSentinel(oauth.ErrTokensDisabled, tokensDisabled),
+	forSentinel(oauth.ErrServiceAccountGrant, refusedToken),
+	forSentinel(oauth.ErrNothingToInvalidate, refusedToken),
 	forError(unauthenticated), // before what it may wrap
 	forError(grantFault),
 	forError(tlsRequired),
 	forError(tokenUnknown),
 	forError(recordNotFound),
 	forError(unauthorized),
-	forError(func(_ *request, e *security.ArgumentError) *fault { return illegalArgument("%s", e.Reason) }),
-	forError(func(_ *request, e *security.ValidationError) *fault { return validationFailed(e.Reasons...) }),
+	forError(func(_ *request, e *auth.ArgumentError) *fault { return illegalArgument("%s", e.Reason) }),
+	forError(func(_ *request, e *auth.ValidationError) *fault { return validationFailed(e.Reasons...) }),
 	forError(badDescriptor),
 	forError(badQuery),
-	forSentinel(security.ErrTooLarge, func(_ *request, err error) *fault {
+	forSentinel(auth.ErrTooLarge, func(_ *request, err error) *fault {
 		return &fault{status: http.StatusRequestEntityTooLarge, kind: "content_too_long_exception", reason: err.Error()}
 	}),
-	forError(func(r *request, e *security.TokenNameError) *fault {
+	forError(func(r *request, e *auth.TokenNameError) *fault {
 		f := validationFailed(e.Error())
 		if r.route != nil && r.route.bareNameError {
 			f = illegalArgument("%s", e.Error())
@@ -66,12 +68,12 @@ var errorTable = []errorRow{
 		}
 		return f
 	}),
-	forError(func(_ *request, e *security.EmptyPathError) *fault { return validationFailed(e.Error()) }),
-	forError(func(_ *request, e *security.UnknownAccountError) *fault { return illegalArgument("%s", e.Error()) }),
+	forError(func(_ *request, e *auth.EmptyPathError) *fault { return validationFailed(e.Error()) }),
+	forError(func(_ *request, e *auth.UnknownAccountError) *fault { return illegalArgument("%s", e.Error()) }),
 	forError(tokenExists),
-	forError(func(_ *request, e *security.NameInFileError) *fault { return conflict(e) }),
-	forError(func(_ *request, e *security.EarlyRenewalError) *fault { return conflict(e) }),
-	forSentinel(security.ErrPreconditionFailed, func(_ *request, err error) *fault {
+	forError(func(_ *request, e *auth.NameInFileError) *fault { return conflict(e) }),
+	forError(func(_ *request, e *tokens.EarlyRenewalError) *fault { return conflict(e) }),
+	forSentinel(auth.ErrPreconditionFailed, func(_ *request, err error) *fault {
 		return &fault{status: http.StatusPreconditionFailed, kind: "version_conflict_engine_exception", reason: err.Error()}
 	}),
 	forError(func(_ *request, e *ops.NodeError) *fault {
@@ -174,7 +176,7 @@ func outcomeUnknown(r *request, err error) *fault {
 // The outcome is known only if the request changes nothing.
 func deadlineExceeded(r *request, _ error) *fault {
 	if r.changing() {
-		return outcomeUnknown(r, security.ErrOutcomeUnknown)
+		return outcomeUnknown(r, auth.ErrOutcomeUnknown)
 	}
 	return &fault{
 		status: http.StatusServiceUnavailable,
@@ -219,7 +221,7 @@ func badQuery(_ *request, e *query.Error) *fault {
 	return f
 }
 
-func tokenExists(_ *request, e *security.TokenExistsError) *fault {
+func tokenExists(_ *request, e *tokens.TokenExistsError) *fault {
 	return &fault{
 		status: http.StatusConflict,
 		kind:   "version_conflict_engine_exception",
@@ -228,22 +230,22 @@ func tokenExists(_ *request, e *security.TokenExistsError) *fault {
 	}
 }
 
-func unauthenticated(r *request, e *security.AuthenticationError) *fault {
+func unauthenticated(r *request, e *auth.AuthenticationError) *fault {
 	f := &fault{status: http.StatusUnauthorized, kind: "security_exception", reason: e.Error(), challenges: r.challenges}
 	switch {
-	case e.Kind == security.TokenExpired && e.Reason != "":
+	case e.Kind == auth.TokenExpired && e.Reason != "":
 		f.challenges = []string{`Bearer realm="security", error="invalid_token"`}
-	case e.Kind == security.TokenExpired:
+	case e.Kind == auth.TokenExpired:
 		f.challenges = []string{expiredChallenge}
-	case e.Kind == security.BadJWT:
+	case e.Kind == auth.BadJWT:
 		f.challenges = []string{jwtChallenge(e.Reason)}
-	case e.Kind == security.NotTried:
+	case e.Kind == auth.NotTried:
 		f.cause = &fault{kind: "exception", reason: e.Cause.Error()}
 		f.root = f.cause
-	case e.Kind == security.BadServiceToken, e.Kind == security.BadScheme:
-	case e.Kind == security.BadBearer:
+	case e.Kind == auth.BadServiceToken, e.Kind == auth.BadScheme:
+	case e.Kind == auth.BadBearer:
 		f.extra = object{{"additional_unsuccessful_credentials", "oauth2 token: invalid token"}}
-	case e.Kind == security.BadAPIKey:
+	case e.Kind == auth.BadAPIKey:
 		f.extra = object{{"additional_unsuccessful_credentials", "API key: there are no API keys here"}}
 	case e.Action != "":
 		f.reason += fmt.Sprintf(" for action [%s]", e.Action)
@@ -253,7 +255,7 @@ func unauthenticated(r *request, e *security.AuthenticationError) *fault {
 	return f
 }
 
-func unauthorized(r *request, e *security.PermissionError) *fault {
+func unauthorized(r *request, e *auth.PermissionError) *fault {
 	caller := callerText(r, e.Caller)
 	details := url.Values{"caller": {e.Caller.Username}}
 	reason := fmt.Sprintf("action [%s] is unauthorized for %s%s", e.Action, caller, rolesText(e, details))
@@ -271,7 +273,7 @@ func unauthorized(r *request, e *security.PermissionError) *fault {
 }
 
 // callerText names the caller, and the user that the caller runs as.
-func callerText(r *request, who security.Identity) string {
+func callerText(r *request, who auth.Identity) string {
 	switch {
 	case who.RunBy != nil:
 		return fmt.Sprintf("user [%s] run as [%s]", who.RunBy.Username, who.Username)
@@ -284,7 +286,7 @@ func callerText(r *request, who security.Identity) string {
 
 // rolesText lists the roles that exist, then those that do not. It lists none for service
 // accounts. It also adds the lists to details.
-func rolesText(e *security.PermissionError, details url.Values) string {
+func rolesText(e *auth.PermissionError, details url.Values) string {
 	if e.Caller.ServiceAccount {
 		return ""
 	}

@@ -3,10 +3,10 @@ package httpapi
 import (
 	"context"
 
+	"jeton/auth"
 	"jeton/model/resource"
 	"jeton/model/service"
 	"jeton/model/token"
-	"jeton/security"
 )
 
 // explainPath takes the JWT in a body, because URLs are logged.
@@ -24,7 +24,7 @@ func (s *server) explainJWT(ctx context.Context, r *request) (answer, error) {
 	if err := r.takeTurn(ctx); err != nil { // it reads all trusts
 		return answer{}, err
 	}
-	explanation, err := s.security.ExplainJWT(ctx, r.who, security.Assertion{JWT: token.SecretFrom(jwt), Account: account})
+	explanation, err := s.store.Trusts.ExplainJWT(ctx, r.who, auth.Assertion{JWT: token.SecretFrom(jwt), Account: account})
 	return ok(explanation), err
 }
 
@@ -34,6 +34,6 @@ func (s *server) explainService(ctx context.Context, r *request) (answer, error)
 	if err := newParser("explain_service_request", r.body).document(func(key string) any { return fields[key] }); err != nil {
 		return answer{}, err
 	}
-	explanation, err := s.security.ExplainService(ctx, r.who, recordHandlers{resource.Services}.name(r).String(), q)
+	explanation, err := s.protect.ExplainService(ctx, r.who, recordHandlers{resource.Services}.name(r).String(), q)
 	return ok(explanation), err
 }

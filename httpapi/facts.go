@@ -3,12 +3,12 @@ package httpapi
 import (
 	"context"
 
-	"jeton/ops/gather"
+	"jeton/ops"
 )
 
 // facts responds with everything from which jeton status derives its findings.
 func (s *server) facts(ctx context.Context, r *request) (answer, error) {
-	g := gather.Gatherer{Admin: s.admin, Security: s.security, Who: r.who, TakeTurn: s.takeTurn}
+	g := ops.Gatherer{Auth: s.auth, Store: s.store, Protect: s.protect, Ops: s.ops, Who: r.who, TakeTurn: s.takeTurn}
 	if err := g.ReadNodes(ctx); err != nil {
 		return answer{}, err
 	}

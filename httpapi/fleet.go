@@ -13,7 +13,7 @@ const (
 )
 
 func (s *server) listFleet(ctx context.Context, r *request) (answer, error) {
-	list, err := s.security.ListFleet(ctx, r.who)
+	list, err := s.protect.ListFleet(ctx, r.who)
 	if name, given := r.params["service"]; given {
 		list.Instances = slices.DeleteFunc(list.Instances, func(i fleet.Instance) bool { return i.Service != name })
 	}
@@ -21,7 +21,7 @@ func (s *server) listFleet(ctx context.Context, r *request) (answer, error) {
 }
 
 func (s *server) forgetInstance(ctx context.Context, r *request) (answer, error) {
-	forgotten, err := s.security.ForgetInstance(ctx, r.who, r.segment("id"))
+	forgotten, err := s.protect.ForgetInstance(ctx, r.who, r.segment("id"))
 	return ok(forgotten), err
 }
 
@@ -30,5 +30,5 @@ func (s *server) reportProxy(ctx context.Context, r *request) (answer, error) {
 	if err := decodeGuardMessage(r, &report); err != nil {
 		return answer{}, err
 	}
-	return ok(acknowledged{true}), s.security.ReportProxy(ctx, r.who, guardedService(r), report)
+	return ok(acknowledged{true}), s.protect.ReportProxy(ctx, r.who, guardedService(r), report)
 }

@@ -22,7 +22,7 @@ func TestTheStoryOfTheFleet(t *testing.T) {
 		must(err)
 		must(w.log.Commit(t.Context(), 0, entry))
 	}
-	address := serve(t, Config{Security: w.Service, Admin: w.admin})
+	address := serve(t, w.with(Config{}))
 	for _, c := range readGolden(t, "testdata/fleet.story") {
 		t.Run(c.name, func(t *testing.T) { c.check(t, exchange(t, address, c.request)) })
 	}

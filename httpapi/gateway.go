@@ -10,9 +10,10 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"jeton/auth"
 	"jeton/auth/audit"
 	"jeton/internal/system/logthrottle"
-	"jeton/security"
+	"jeton/protect"
 )
 
 // Gateways such as nginx ask /_jeton/auth whether a request may pass. The question carries
@@ -57,29 +58,29 @@ func (s *server) answerGateway(c echo.Context) error {
 	}
 	want, err := requirementOf(hr)
 	claims := gatewayClaims{hr, want}
-	ctx, cancel := r.begin(hr, s.requestTimeout, &security.Request{URL: r, Gateway: claims})
+	ctx, cancel := r.begin(hr, s.requestTimeout, &auth.Request{URL: r, Gateway: claims})
 	defer cancel()
 	if e, ok := errors.AsType[*requirementError](err); ok {
-		s.security.AuditMisconfigured(ctx, e.why+": "+e.todo)
+		s.auth.AuditMisconfigured(ctx, e.why+": "+e.todo)
 	}
 	if err != nil {
 		return err
 	}
-	var who security.Identity
+	var who auth.Identity
 	if want.service != "" {
-		var passage security.Passage
+		var passage protect.Passage
 		passage, err = s.checkService(ctx, r, claims, h)
 		who, want.basicOnly = passage.Caller, want.basicOnly || passage.Challenge != ""
 	} else {
-		r.who, err = s.security.AuthenticateFor(ctx, want.GatewayRequirement, hr.Header["Authorization"]...)
+		r.who, err = s.auth.AuthenticateFor(ctx, want.GatewayRequirement, hr.Header["Authorization"]...)
 		if r.read = r.report.Read(); err == nil {
-			who, err = s.security.AuthorizeGateway(ctx, r.who, want.GatewayRequirement)
+			who, err = s.protect.AuthorizeGateway(ctx, r.who, want.GatewayRequirement)
 		}
 	}
-	if _, isPassword := errors.AsType[*security.PermissionError](err); isPassword && want.basicOnly && r.who.Username == "" {
-		err = &security.AuthenticationError{Kind: security.BadUser} // only a 401 makes git forget what it has stored, and ask again
+	if _, isPassword := errors.AsType[*auth.PermissionError](err); isPassword && want.basicOnly && r.who.Username == "" {
+		err = &auth.AuthenticationError{Kind: auth.BadUser} // only a 401 makes git forget what it has stored, and ask again
 	}
-	if e, ok := errors.AsType[*security.AuthenticationError](err); ok && e.Kind != security.NotTried {
+	if e, ok := errors.AsType[*auth.AuthenticationError](err); ok && e.Kind != auth.NotTried {
 		h["WWW-Authenticate"] = want.challenges(e)
 	}
 	if err != nil {
@@ -117,7 +118,7 @@ func (g gatewayClaims) address() string {
 	return strings.TrimSpace(addresses[strings.LastIndexByte(addresses, ',')+1:])
 }
 
-// Audited implements security.Request.Gateway. It leaves out the client's query, which may have
+// Audited implements auth.Request.Gateway. It leaves out the client's query, which may have
 // secrets.
 func (g gatewayClaims) Audited() audit.Gateway {
 	claimed := audit.Gateway{Requirement: g.want.text, Address: g.address()}
@@ -139,7 +140,7 @@ func (g gatewayClaims) Audited() audit.Gateway {
 
 // groupsOf lists the caller's roles. It leaves out a role whose name has a comma, which services
 // would read as several roles.
-func groupsOf(who security.Identity) string {
+func groupsOf(who auth.Identity) string {
 	roles, hasComma := who.Roles, func(role string) bool { return strings.Contains(role, ",") }
 	if slices.ContainsFunc(roles, hasComma) {
 		roles = slices.DeleteFunc(slices.Clone(roles), hasComma)
@@ -155,7 +156,7 @@ func (s *server) gatewayStatus(ctx context.Context, r *request, err error) int {
 		}
 		return http.StatusForbidden
 	}
-	if e, ok := errors.AsType[*security.PermissionError](err); ok {
+	if e, ok := errors.AsType[*auth.PermissionError](err); ok {
 		if s.refusals.Due(e.Caller.Username+" "+e.Unmet, logthrottle.Others) {
 			why := "the caller does not meet its requirement"
 			for _, role := range e.MissingRoles {
@@ -166,7 +167,7 @@ func (s *server) gatewayStatus(ctx context.Context, r *request, err error) int {
 		return http.StatusForbidden
 	}
 	// NotTried: this node accepts no service tokens, because it serves clients without TLS.
-	if e, ok := errors.AsType[*security.AuthenticationError](err); ok && e.Kind != security.NotTried {
+	if e, ok := errors.AsType[*auth.AuthenticationError](err); ok && e.Kind != auth.NotTried {
 		return http.StatusUnauthorized
 	}
 	_, known := describe(r, err)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/security"
+	"jeton/auth"
 )
 
 // nginx forwards the header Content-Length, even if it is configured not to forward the body.
@@ -33,7 +33,7 @@ func TestAllHeadersAboutTheCallerAreAlwaysSet(t *testing.T) {
 }
 
 func TestARoleWithACommaIsNotTwoGroups(t *testing.T) {
-	if got := groupsOf(security.Identity{Roles: []string{"viewer", "a,admin", "editor"}}); got != "viewer,editor" {
+	if got := groupsOf(auth.Identity{Roles: []string{"viewer", "a,admin", "editor"}}); got != "viewer,editor" {
 		t.Error(got)
 	}
 }
@@ -77,8 +77,8 @@ func TestOneRefusalDoesNotHideAnotherInTheLog(t *testing.T) {
 
 // This node does not know whether the token is valid.
 func TestAGatewayGetsA503IfServiceAccountsNeedTLS(t *testing.T) {
-	w := newWorld(func(c *security.Config) { c.RequireTLS = true })
-	a := exchange(t, serve(t, Config{Security: w.Service, Admin: w.admin}), "GET /_jeton/auth?account=*\nAuthorization: Bearer $worker")
+	w := newWorld(func(c *auth.Config) { c.RequireTLS = true })
+	a := exchange(t, serve(t, w.with(Config{})), "GET /_jeton/auth?account=*\nAuthorization: Bearer $worker")
 	if a.status != 503 {
 		t.Error(a.status)
 	}

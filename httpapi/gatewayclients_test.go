@@ -8,15 +8,15 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth"
 	"jeton/auth/audit"
-	"jeton/security"
 )
 
 func basicHeader(user, password string) string {
 	return "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+known(password)))
 }
 
-func handlerOf(w *world) http.Handler { return New(Config{Security: w.Service, Admin: w.admin}) }
+func handlerOf(w *world) http.Handler { return New(w.with(Config{})) }
 
 func TestATokenPassesAGatewayAsThePasswordOfAnyName(t *testing.T) {
 	h := handlerOf(newWorld())
@@ -91,7 +91,7 @@ func TestTheAuditLogHasWhatTheGatewayRequiredAndClaimed(t *testing.T) {
 	} {
 		for _, credential := range []string{"$worker", "$fleet", "$wrong"} {
 			log := new(events)
-			h := handlerOf(newWorld(func(c *security.Config) { c.Auditor = log }))
+			h := handlerOf(newWorld(func(c *auth.Config) { c.Auditor = log }))
 			get(h, request[0], append(request[1:], forwardedFor, "Authorization: Bearer "+credential)...)
 			want := audit.Gateway{Requirement: "account=apps/*", Address: "192.0.2.7", Host: "example.com", Method: "GET", Path: "/orders"}
 			if len(log.recorded) != 1 || log.recorded[0].Gateway != want || strings.Contains(log.recorded[0].Origin.Query, "secret") {

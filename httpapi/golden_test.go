@@ -123,9 +123,8 @@ type answered struct {
 // has a service.
 func serve(t *testing.T, cfg Config) string {
 	t.Helper()
-	if cfg.Security == nil {
-		w := newWorld()
-		cfg.Security, cfg.Admin = w.Service, w.admin
+	if cfg.Auth == nil {
+		cfg = newWorld().with(cfg)
 	}
 	server := httptest.NewServer(New(cfg))
 	t.Cleanup(server.Close)

@@ -46,7 +46,7 @@ func BenchmarkGrowth(b *testing.B) {
 			var handlers [2]*Handler
 			for i, n := range []int{kind.few, 10 * kind.few} {
 				w := newWorld()
-				handlers[i] = New(Config{Security: w.Service, Admin: w.admin})
+				handlers[i] = New(w.with(Config{}))
 				for number := range n {
 					timeRequests(b, handlers[i], number, create)
 				}

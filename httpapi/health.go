@@ -55,14 +55,14 @@ type jetonHealth struct {
 // health responds as soon as the request's conditions hold. If they do not hold in time, it
 // responds with a 408 and the same body. A node that is about to stop does not wait.
 func (s *server) health(ctx context.Context, r *request) (answer, error) {
-	h, err := s.admin.Health(ctx, r.who)
+	h, err := s.ops.Health(ctx, r.who)
 	for err == nil && !r.healthIsEnough(h) {
 		if s.stopping() || !sleep.For(ctx, healthPollInterval) {
 			a := r.healthAnswer(h, true)
 			a.status = http.StatusRequestTimeout
 			return a, nil
 		}
-		next, nextErr := s.admin.Health(ctx, r.who)
+		next, nextErr := s.ops.Health(ctx, r.who)
 		if ctx.Err() != nil {
 			continue // keep the last complete result
 		}

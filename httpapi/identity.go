@@ -4,7 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
-	"jeton/security"
+	"jeton/auth"
 )
 
 type authentication struct {
@@ -15,21 +15,21 @@ type authentication struct {
 	Token               *presentedToken `json:"token,omitempty"`
 	Metadata            json.RawMessage `json:"metadata"`
 	Enabled             bool            `json:"enabled"`
-	AuthenticationRealm security.Realm  `json:"authentication_realm"`
-	LookupRealm         security.Realm  `json:"lookup_realm"`
+	AuthenticationRealm auth.Realm      `json:"authentication_realm"`
+	LookupRealm         auth.Realm      `json:"lookup_realm"`
 	AuthenticationType  string          `json:"authentication_type"`
 }
 
 // presentedToken has no name for a user's access token.
 type presentedToken struct {
-	*security.TokenRef
+	*auth.TokenRef
 	ManagedBy string `json:"managed_by,omitempty"`
 }
 
 // presentedTokenOf returns nil if the response has no token. The legacy formats lack managed_by.
-func presentedTokenOf(who security.Identity, m media) *presentedToken {
+func presentedTokenOf(who auth.Identity, m media) *presentedToken {
 	switch {
-	case who.Type == security.TypeToken && !m.legacy():
+	case who.Type == auth.TypeToken && !m.legacy():
 		return &presentedToken{who.Token, "elasticsearch"}
 	case who.Token != nil:
 		return &presentedToken{TokenRef: who.Token}
@@ -38,7 +38,7 @@ func presentedTokenOf(who security.Identity, m media) *presentedToken {
 }
 
 func (s *server) authenticate(ctx context.Context, r *request) (answer, error) {
-	who, err := s.security.WhoAmI(ctx, r.who)
+	who, err := s.auth.WhoAmI(ctx, r.who)
 	if err != nil {
 		return answer{}, err
 	}
@@ -47,7 +47,7 @@ func (s *server) authenticate(ctx context.Context, r *request) (answer, error) {
 
 // authenticationOf returns the response for an identity. Enabled is always true, because a
 // disabled user cannot authenticate. The two realms differ if the caller runs as another user.
-func authenticationOf(who security.Identity, m media) authentication {
+func authenticationOf(who auth.Identity, m media) authentication {
 	a := authentication{
 		Username:            who.Username,
 		Roles:               orEmpty(who.Roles),

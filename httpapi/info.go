@@ -32,7 +32,7 @@ type version struct {
 }
 
 func (s *server) info(ctx context.Context, r *request) (answer, error) {
-	i, err := s.admin.Info(ctx, r.who)
+	i, err := s.ops.Info(ctx, r.who)
 	return ok(info{
 		Name:        i.NodeName,
 		ClusterName: i.ClusterName,

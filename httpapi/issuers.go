@@ -5,7 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"jeton/security"
+	"jeton/auth"
+	"jeton/store/trusts"
 )
 
 const (
@@ -18,8 +19,8 @@ const (
 var trustsParams = params{"unused_for": timeValue, "issuer": anything}
 
 func (s *server) refreshIssuer(ctx context.Context, r *request) (answer, error) {
-	err := s.security.RefreshIssuer(ctx, r.who, r.segment("name"))
-	if failed, is := errors.AsType[*security.FetchError](err); is { // programs have always got a 200 for this
+	err := s.store.Trusts.RefreshIssuer(ctx, r.who, r.segment("name"))
+	if failed, is := errors.AsType[*auth.FetchError](err); is { // programs have always got a 200 for this
 		return ok(object{{"acknowledged", false}, {"reason", failed.Reason}}), nil
 	}
 	return ok(acknowledged{true}), err
@@ -30,15 +31,15 @@ func (s *server) issuers(ctx context.Context, r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	list, err := s.security.Issuers(ctx, r.who, security.IssuerFilter{UnusedFor: unusedFor})
+	list, err := s.store.Trusts.Issuers(ctx, r.who, trusts.IssuerFilter{UnusedFor: unusedFor})
 	return ok(object{{"count", len(list)}, {"issuers", list}}), err
 }
 
 func (s *server) issuer(ctx context.Context, r *request) (answer, error) {
 	name := r.segment("name")
-	list, err := s.security.Issuers(ctx, r.who, security.IssuerFilter{Name: name})
+	list, err := s.store.Trusts.Issuers(ctx, r.who, trusts.IssuerFilter{Name: name})
 	if err == nil && (len(list) == 0 || name == "") {
-		err = &security.NotFoundError{Kind: "issuer", Name: name}
+		err = &auth.NotFoundError{Kind: "issuer", Name: name}
 	}
 	if err != nil {
 		return answer{}, err
@@ -52,19 +53,19 @@ func (s *server) trusts(ctx context.Context, r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	f := security.TrustFilter{Issuer: r.params["issuer"], UnusedFor: unusedFor}
+	f := trusts.TrustFilter{Issuer: r.params["issuer"], UnusedFor: unusedFor}
 	if namespace, named := r.segments["namespace"]; named {
 		f.Account = namespace + "/" + r.segment("service")
 	}
-	list, err := s.security.Trusts(ctx, r.who, f)
+	list, err := s.store.Trusts.Trusts(ctx, r.who, f)
 	return long(object{{"count", len(list)}, {"trusts", list}}), err
 }
 
 func (s *server) trust(ctx context.Context, r *request) (answer, error) {
-	f := security.TrustFilter{Account: r.segment("namespace") + "/" + r.segment("service"), Name: r.segment("name")}
-	list, err := s.security.Trusts(ctx, r.who, f)
+	f := trusts.TrustFilter{Account: r.segment("namespace") + "/" + r.segment("service"), Name: r.segment("name")}
+	list, err := s.store.Trusts.Trusts(ctx, r.who, f)
 	if err == nil && (len(list) == 0 || f.Name == "") {
-		err = &security.NotFoundError{Kind: "trust", Name: f.Account + "/" + f.Name}
+		err = &auth.NotFoundError{Kind: "trust", Name: f.Account + "/" + f.Name}
 	}
 	if err != nil {
 		return answer{}, err

@@ -27,9 +27,9 @@ func (s *server) asksForLoginPage(hr *http.Request) bool {
 }
 
 func (s *server) loginInfo(context.Context, *request) (answer, error) {
-	uuid, err := s.admin.LoginInfo()
+	uuid, err := s.ops.LoginInfo()
 	info := object{{"cluster_uuid", uuid}, {"available", true}} // only commands of 0.9.0 read available
-	if previous := s.admin.PreviousUUIDs(); len(previous) > 0 {
+	if previous := s.ops.PreviousUUIDs(); len(previous) > 0 {
 		info = append(info, object{{"former_cluster_uuids", previous}}...)
 	}
 	return ok(info), err
@@ -40,10 +40,10 @@ func (s *server) redeemLoginCode(ctx context.Context, r *request) (answer, error
 	if err := r.decodeBody("login_request", map[string]any{"code": &code, "code_verifier": &verifier}); err != nil {
 		return answer{}, err
 	}
-	session, err := s.security.RedeemLoginCode(ctx, token.SecretFrom(code), token.SecretFrom(verifier))
+	session, err := s.store.OAuth.RedeemLoginCode(ctx, token.SecretFrom(code), token.SecretFrom(verifier))
 	return ok(object{{"access_token", session.AccessToken}, {"username", session.Authentication.Username}, {"expires_in", int64(session.ExpiresIn.Seconds())}}), err
 }
 
 func (s *server) logout(ctx context.Context, r *request) (answer, error) {
-	return ok(empty{}), s.security.Logout(ctx, r.authorization)
+	return ok(empty{}), s.store.OAuth.Logout(ctx, r.authorization)
 }

@@ -11,17 +11,17 @@ import (
 func TestTheStoryOfALogin(t *testing.T) {
 	const verifier, challenge = "dBjftJeZ4CVP-mB92K27uhbUJU1p1r_wW1gFWFOEjXk", "E9Melhoa2OwvFrEMTJguCHaoeK1t8URWbuGJSstw-cM"
 	w := newWorld()
-	admin, err := w.Authenticate(t.Context(), asElastic, "")
+	admin, err := w.Core.Service.Authenticate(t.Context(), asElastic, "")
 	must(err)
 	newCode := func() token.Secret {
-		code, err := w.CreateLoginCode(t.Context(), admin, challenge)
+		code, err := w.Store.OAuth.CreateLoginCode(t.Context(), admin, challenge)
 		must(err)
 		return code
 	}
-	session, err := w.RedeemLoginCode(t.Context(), newCode(), token.SecretFrom(verifier))
+	session, err := w.Store.OAuth.RedeemLoginCode(t.Context(), newCode(), token.SecretFrom(verifier))
 	must(err)
 	values := strings.NewReplacer("$code", newCode().Reveal(), "$session", session.AccessToken)
-	address := serve(t, Config{Security: w.Service, Admin: w.admin})
+	address := serve(t, w.with(Config{}))
 	for _, c := range readGolden(t, "testdata/login.story") {
 		t.Run(c.name, func(t *testing.T) { c.check(t, exchange(t, address, values.Replace(c.request))) })
 	}

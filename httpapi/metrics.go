@@ -9,12 +9,12 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"jeton/security"
+	"jeton/auth"
 )
 
 // metrics returns the node's metrics to callers with the privilege to monitor.
 func (s *server) metrics(ctx context.Context, r *request) (answer, error) {
-	if err := s.admin.Metrics(ctx, r.who); err != nil {
+	if err := s.ops.Metrics(ctx, r.who); err != nil {
 		return answer{}, err
 	}
 	kind, body, err := s.expose(r.media.header)
@@ -42,7 +42,7 @@ type Authentication struct {
 	Outcome string // OutcomeAccepted, OutcomeRefused or OutcomeUndecided
 	Realm   string // that accepted the credential, or "none"
 	Type    string // "realm" for a name and a password, "token", or "none"
-	Read    string // see security.Report; "none" if nothing was looked up
+	Read    string // see auth.Report; "none" if nothing was looked up
 }
 
 // The outcomes of an authentication.
@@ -78,7 +78,7 @@ func authenticationResult(c echo.Context, r *request) *Authentication {
 	status := c.Response().Status
 	a := &Authentication{Outcome: OutcomeAccepted, Realm: none, Type: schemeType(r.authorization), Read: none}
 	if r.report.TokenInBasic() {
-		a.Type = security.TypeToken
+		a.Type = auth.TypeToken
 	}
 	switch {
 	case r.route.path == consoleSignIn && r.method == http.MethodPost:

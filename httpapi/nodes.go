@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/auth"
 	"jeton/internal/text/wildcard"
 	"jeton/ops"
-	"jeton/security"
 )
 
 // nodesHeader is `_nodes`: how many nodes were asked and how many answered.
@@ -26,7 +26,7 @@ type nodeFailure struct {
 	CausedBy object `json:"caused_by"`
 }
 
-func headerOf(h security.NodesHeader) nodesHeader {
+func headerOf(h auth.NodesHeader) nodesHeader {
 	header := nodesHeader{Total: h.Total, Successful: h.Successful, Failed: h.Failed}
 	for _, f := range h.Failures {
 		header.Failures = append(header.Failures, nodeFailure{
@@ -98,11 +98,11 @@ func (s *server) nodesInfo(ctx context.Context, r *request) (answer, error) {
 	if len(sections) > 0 && !slices.ContainsFunc(sections, served) {
 		return answer{}, illegalArgument("request [%s] asks only for metrics that are not supported here: supported is [http]", r.path)
 	}
-	self, err := s.admin.Info(ctx, r.who)
+	self, err := s.ops.Info(ctx, r.who)
 	if err != nil {
 		return answer{}, err
 	}
-	all, err := s.admin.Nodes(ctx, r.who)
+	all, err := s.ops.Nodes(ctx, r.who)
 	chosen := chooseNodes(all, selectors, self.NodeName)
 	body := nodesInfo{Header: headerOf(chosen.Header), ClusterName: chosen.ClusterName, Nodes: map[string]nodeInfo{}}
 	withHTTP := len(sections) == 0 || slices.Contains(sections, "_all") || slices.Contains(sections, "http")

@@ -5,8 +5,10 @@ import (
 	"net/http"
 	"time"
 
+	"jeton/auth"
 	"jeton/model/token"
-	"jeton/security"
+	"jeton/store/oauth"
+	"jeton/store/tokens"
 )
 
 // issuedToken is the response of RFC 6749, section 5.1, with Elasticsearch's `type` instead of
@@ -24,7 +26,7 @@ type issuedToken struct {
 const oldTokenPath = "/_xpack/security/oauth2/token"
 
 func (s *server) createOAuthToken(ctx context.Context, r *request) (answer, error) {
-	var req security.TokenRequest
+	var req oauth.TokenRequest
 	err := r.decodeBody("token_request", map[string]any{
 		"grant_type":            &req.GrantType,
 		"username":              &req.Username,
@@ -41,7 +43,7 @@ func (s *server) createOAuthToken(ctx context.Context, r *request) (answer, erro
 		// This path promises the full scope whatever is sent. A down-scoped credential keeps its limit.
 		req.Scope = new("full")
 	}
-	t, err := s.security.CreateOAuthToken(ctx, r.who, req)
+	t, err := s.store.OAuth.CreateOAuthToken(ctx, r.who, req)
 	if err != nil {
 		s.logTokenLimit(r, err)
 		return answer{}, err
@@ -67,7 +69,7 @@ type invalidatedTokens struct {
 }
 
 func (s *server) invalidateOAuthTokens(ctx context.Context, r *request) (answer, error) {
-	var i security.Invalidation
+	var i oauth.Invalidation
 	err := r.decodeBody("invalidate_token", map[string]any{
 		"token":         &secretField{&i.AccessToken},
 		"refresh_token": &secretField{&i.RefreshToken},
@@ -81,7 +83,7 @@ func (s *server) invalidateOAuthTokens(ctx context.Context, r *request) (answer,
 	if i.AccessToken != nil && i.RefreshToken != nil {
 		return answer{}, bothTokens()
 	}
-	done, err := s.security.InvalidateOAuthTokens(ctx, r.who, i)
+	done, err := s.store.OAuth.InvalidateOAuthTokens(ctx, r.who, i)
 	a := ok(invalidatedTokens{Now: done.Now, Before: done.Before})
 	if done.Unknown {
 		a.status = http.StatusNotFound
@@ -133,19 +135,19 @@ func challengesOf(tokenService bool) []string {
 const expiredChallenge = `Bearer realm="security", error="invalid_token", error_description="The access token expired"`
 
 // grantFault is the error response of RFC 6749, section 5.2: two keys without an envelope.
-func grantFault(r *request, e *security.GrantError) *fault {
+func grantFault(r *request, e *oauth.GrantError) *fault {
 	f := &fault{
 		status: http.StatusBadRequest,
 		reason: e.Code,
 		whole:  object{{"error", e.Code}, {"error_description", e.Description}},
 	}
-	if e.Code == security.InvalidClient {
+	if e.Code == oauth.InvalidClient {
 		f.status, f.challenges = http.StatusUnauthorized, r.challenges
 	}
 	return f
 }
 
-func tlsRequired(_ *request, e *security.TLSRequiredError) *fault {
+func tlsRequired(_ *request, e *auth.TLSRequiredError) *fault {
 	return &fault{status: http.StatusInternalServerError, kind: "exception", reason: e.Error()}
 }
 
@@ -162,6 +164,6 @@ func refusedToken(_ *request, err error) *fault {
 	return &fault{status: http.StatusBadRequest, kind: "security_exception", reason: err.Error()}
 }
 
-func tokenUnknown(_ *request, e *security.TokenUnknownError) *fault {
+func tokenUnknown(_ *request, e *tokens.TokenUnknownError) *fault {
 	return &fault{status: http.StatusNotFound, kind: "resource_not_found_exception", reason: e.Error()}
 }

@@ -14,10 +14,10 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"jeton/auth"
 	"jeton/model/keyfile"
 	"jeton/model/token"
 	"jeton/model/workload"
-	"jeton/security"
 )
 
 // Deployed OAuth clients bend RFC 6749 in many small ways. A request is accepted as long as it has
@@ -100,17 +100,17 @@ func (r *request) addQueryToForm() error {
 
 // readClient returns the client's id and secret, or nil. A client may send them like a name and a
 // password, in the header, in the form, or in both.
-func (r *request) readClient(header string) (*security.OAuthClient, error) {
+func (r *request) readClient(header string) (*auth.OAuthClient, error) {
 	id, secret := r.form.Get("client_id"), r.form.Get("client_secret")
 	name, value := headerCredentials(header)
-	c := &security.OAuthClient{User: name, Password: token.SecretFrom(value)}
+	c := &auth.OAuthClient{User: name, Password: token.SecretFrom(value)}
 	if value == "" && keyfile.Fits(name) && !sameParameter(name, id) && (secret == "" || tokenText(name) == tokenText(secret)) {
 		name, value = "", name // curl -u "$TOKEN:"
 	}
 	switch {
 	case id != "" && name != "" && !sameParameter(name, id):
 		return nil, badForm("client_id and the header Authorization name different clients")
-	case secret == "" && (value == "" || schemeType(header) != security.TypeRealm):
+	case secret == "" && (value == "" || schemeType(header) != auth.TypeRealm):
 		return nil, nil
 	case secret != "" && value != "" && !sameParameter(value, secret) && tokenText(value) != tokenText(secret):
 		return nil, badForm("the header Authorization and client_secret have different credentials: send only one of them")
@@ -125,16 +125,16 @@ func (r *request) readClient(header string) (*security.OAuthClient, error) {
 	return c, nil
 }
 
-func (s *server) authenticateClient(ctx context.Context, c security.OAuthClient, runAs string) (_ security.Identity, err error) {
+func (s *server) authenticateClient(ctx context.Context, c auth.OAuthClient, runAs string) (_ auth.Identity, err error) {
 	if c.Token, err = s.meant(ctx, c.Token.Reveal()); err != nil {
-		return security.Identity{}, err
+		return auth.Identity{}, err
 	}
-	return s.security.AuthenticateClient(ctx, c, runAs)
+	return s.auth.AuthenticateClient(ctx, c, runAs)
 }
 
 // meant returns the token that a client means. Only an imported key can have what tokenText removes.
 func (s *server) meant(ctx context.Context, sent string) (token.Secret, error) {
-	return s.security.Spelling(ctx, token.SecretFrom(tokenText(sent)), token.SecretFrom(sent), token.SecretFrom(unescaped(sent)))
+	return s.auth.Spelling(ctx, token.SecretFrom(tokenText(sent)), token.SecretFrom(sent), token.SecretFrom(unescaped(sent)))
 }
 
 // sameParameter reports whether a part of Basic credentials is the value. RFC 6749 wants the part

@@ -35,7 +35,7 @@ func basicOf(name, password string) string {
 
 func oauthHandler(log *slog.Logger) *Handler {
 	w := newWorld()
-	return New(Config{Security: w.Service, Admin: w.admin, TokenService: true, Logger: log})
+	return New(w.with(Config{TokenService: true, Logger: log}))
 }
 
 func TestTokenRequestsOfDeployedClients(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 	"jeton/internal/system/logthrottle"
 	"jeton/model/workload"
-	"jeton/security"
+	"jeton/store/oauth"
 )
 
 // The endpoints of standard OAuth 2.0: RFC 6749, 7009, 7662 and 8414. Their requests are forms,
@@ -44,7 +44,7 @@ type standardToken struct {
 	IssuedTokenType string `json:"issued_token_type,omitempty"`
 }
 
-func standardTokenOf(t security.IssuedToken) standardToken {
+func standardTokenOf(t oauth.IssuedToken) standardToken {
 	return standardToken{
 		AccessToken: t.AccessToken, TokenType: "Bearer", ExpiresIn: int64(t.ExpiresIn / time.Second),
 		Scope: t.Scope, Audiences: t.Authentication.Audiences,
@@ -58,7 +58,7 @@ func (s *server) createAccessToken(ctx context.Context, r *request) (answer, err
 	case "":
 		return answer{}, badForm("the parameter grant_type is missing")
 	default:
-		return answer{}, &security.GrantError{Code: "unsupported_grant_type", Description: "only client_credentials, and a JWT grant or a token exchange with a platform's JWT, are supported here"}
+		return answer{}, &oauth.GrantError{Code: "unsupported_grant_type", Description: "only client_credentials, and a JWT grant or a token exchange with a platform's JWT, are supported here"}
 	}
 	// An unset variable must not result in a token that is valid everywhere.
 	if slices.ContainsFunc(r.form["service"], func(name string) bool { return name == "" || name != r.form.Get("service") }) {
@@ -67,14 +67,14 @@ func (s *server) createAccessToken(ctx context.Context, r *request) (answer, err
 	if r.assertion != nil {
 		return s.exchangeJWT(ctx, r)
 	}
-	t, err := s.security.CreateAccessTokenFor(ctx, r.who, r.accessRequest())
+	t, err := s.store.OAuth.CreateAccessTokenFor(ctx, r.who, r.accessRequest())
 	s.logTokenLimit(r, err)
 	return ok(standardTokenOf(t)), err
 }
 
 // accessRequest reads how the client wants its token to be limited. Each parameter but service and outlast may be repeated.
-func (r *request) accessRequest() security.AccessRequest {
-	return security.AccessRequest{
+func (r *request) accessRequest() oauth.AccessRequest {
+	return oauth.AccessRequest{
 		Scope:     strings.Fields(strings.Join(r.form["scope"], " ")),
 		Audiences: slices.Concat(r.form["resource"], r.form["audience"]),
 		Service:   r.form.Get("service"),
@@ -85,7 +85,7 @@ func (r *request) accessRequest() security.AccessRequest {
 // logTokenLimit tells the operator about a client that has too many tokens. Few clients show the
 // description of an error, so it may be the only trace.
 func (s *server) logTokenLimit(r *request, err error) {
-	limit, ok := errors.AsType[*security.TokenLimitError](err)
+	limit, ok := errors.AsType[*oauth.TokenLimitError](err)
 	if ok && s.refusals.Due("token limit "+limit.Owner, logthrottle.Others) {
 		s.log.Warn("a request for an access token was refused: "+limit.Description, "user", limit.Owner, "request_id", r.id)
 	}
@@ -96,7 +96,7 @@ func (s *server) revokeToken(ctx context.Context, r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	return plain(http.StatusOK, ""), s.security.RevokeToken(ctx, r.who, presented)
+	return plain(http.StatusOK, ""), s.store.OAuth.RevokeToken(ctx, r.who, presented)
 }
 
 // introspection is the response of RFC 7662, section 2.2.
@@ -124,7 +124,7 @@ func (s *server) introspectToken(ctx context.Context, r *request) (answer, error
 	if err != nil {
 		return answer{}, err
 	}
-	owner, active, err := s.security.IntrospectToken(ctx, r.who, presented)
+	owner, active, err := s.store.OAuth.IntrospectToken(ctx, r.who, presented)
 	if err != nil || !active {
 		return ok(introspection{}), err
 	}
@@ -146,7 +146,7 @@ func (s *server) introspectToken(ctx context.Context, r *request) (answer, error
 }
 
 // oauthIssuer is the cluster's name if it has one, else this node's address.
-func (s *server) oauthIssuer() string { return cmp.Or(s.security.OAuthIssuer(), s.url) }
+func (s *server) oauthIssuer() string { return cmp.Or(s.store.OAuth.OAuthIssuer(), s.url) }
 
 // discoveryWithPath routes the address that RFC 8414, section 3.1, gives the metadata of an issuer
 // with a path: that path follows the well-known one.
@@ -169,7 +169,7 @@ func refuseAuthorization(next echo.HandlerFunc) echo.HandlerFunc {
 		if c.Request().URL.Path != authorizePath {
 			return next(c)
 		}
-		return &security.GrantError{Code: "unsupported_response_type", Description: "there is no sign-in through a browser here: configure the client for the grant client_credentials, with a service account and its token"}
+		return &oauth.GrantError{Code: "unsupported_response_type", Description: "there is no sign-in through a browser here: configure the client for the grant client_credentials, with a service account and its token"}
 	}
 }
 
@@ -177,7 +177,7 @@ func refuseAuthorization(next echo.HandlerFunc) echo.HandlerFunc {
 // trusts the issuer would send its secret to a host that somebody else has chosen.
 func (s *server) serverMetadata(context.Context, *request) (answer, error) {
 	if !s.tokenService {
-		return answer{}, security.ErrTokensDisabled
+		return answer{}, oauth.ErrTokensDisabled
 	}
 	issuer := s.oauthIssuer()
 	methods := []string{"client_secret_basic", "client_secret_post"}
@@ -211,7 +211,7 @@ func standardFault(f *fault) *fault {
 	code := "invalid_request"
 	switch f.status {
 	case http.StatusUnauthorized:
-		code = security.InvalidClient
+		code = oauth.InvalidClient
 	case http.StatusForbidden:
 		code, f.status = "unauthorized_client", http.StatusBadRequest
 	case http.StatusServiceUnavailable:

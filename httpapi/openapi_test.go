@@ -17,7 +17,7 @@ import (
 // requests go to one world, and $backup is a backup of it.
 func TestTheStoryOfTheOtherRoutes(t *testing.T) {
 	w := newWorld()
-	address, backup := serve(t, Config{Security: w.Service, Admin: w.admin}), w.backup()
+	address, backup := serve(t, w.with(Config{})), w.backup()
 	for _, c := range readGolden(t, "testdata/routes.story") {
 		t.Run(c.name, func(t *testing.T) { c.check(t, exchange(t, address, strings.Replace(c.request, "$backup", backup, 1))) })
 	}
@@ -139,7 +139,7 @@ func TestTheOpenAPIDocumentNamesThePrivilegesThatARouteNeeds(t *testing.T) {
 			if a := w.ask(fmt.Sprintf(`PUT /_security/role/lost {"cluster":%s}`, list)); a.Code != http.StatusOK {
 				t.Fatalf("%s: %s", name, a.Body)
 			}
-			return exchange(t, serve(t, Config{Security: w.Service, Admin: w.admin}), request).status
+			return exchange(t, serve(t, w.with(Config{})), request).status
 		}
 		if status := statusWith(o.Privileges); status == http.StatusForbidden || status == http.StatusUnauthorized {
 			t.Errorf("%s needs more than %v: %d", name, o.Privileges, status)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"jeton/auth"
 	"jeton/internal/overload"
 	"jeton/internal/system/sockets"
-	"jeton/security"
 )
 
 const (
@@ -24,14 +24,14 @@ const (
 	lateHeader = "X-Jeton-Late"
 )
 
-// awaitTurn parks a request while the node is late. It returns security.ErrOverloaded if the request is shed.
+// awaitTurn parks a request while the node is late. It returns auth.ErrOverloaded if the request is shed.
 func (s *server) awaitTurn(hr *http.Request, r *request) error {
 	if r.late = s.gate.IsLate(); !r.late {
 		return nil
 	}
 	var party overload.Party
 	if session := cmp.Or(hr.Header.Get(sessionHeader), hr.Header.Get(guardHeader)); session != "" {
-		party.Team = s.security.TeamOfGuard(session)
+		party.Team = s.protect.TeamOfGuard(session)
 	}
 	if party.Team == "" {
 		party.Team = s.proven.teamOf(r.authorization)
@@ -47,7 +47,7 @@ func (s *server) awaitTurn(hr *http.Request, r *request) error {
 
 func (r *request) shedUnless(admitted bool) error {
 	if r.shed = !admitted; r.shed {
-		return security.ErrOverloaded
+		return auth.ErrOverloaded
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func (s *server) noteCredential(r *request, status int) {
 	case status == http.StatusUnauthorized:
 		s.proven.forget(r.authorization)
 	case r.who.Username != "" && s.proven.teamOf(r.authorization) == "":
-		s.proven.add(r.authorization, s.security.TeamOf(r.who))
+		s.proven.add(r.authorization, s.auth.TeamOf(r.who))
 	}
 }
 

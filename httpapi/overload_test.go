@@ -35,7 +35,7 @@ func withLateNode(t *testing.T, test func(*lateNode)) {
 	begun() // outside of the bubble, because other tests share it
 	synctest.Test(t, func(t *testing.T) {
 		w, n := newWorld(), &lateNode{t: t, gate: overload.New(), behind: make(chan struct{})}
-		n.h = New(Config{Security: w.Service, Admin: w.admin, Gate: n.gate})
+		n.h = New(w.with(Config{Gate: n.gate}))
 		go n.gate.Run(t.Context(), func() {
 			select {
 			case <-n.behind:

@@ -3,7 +3,7 @@ package httpapi
 import (
 	"context"
 
-	"jeton/security"
+	"jeton/auth"
 )
 
 const (
@@ -15,31 +15,31 @@ const (
 func (s *server) people(ctx context.Context, r *request) (answer, error) {
 	if r.flag("earlier_provider") {
 		if r.params["name"] != "" {
-			return answer{}, &security.ArgumentError{Reason: "give either [name] or [earlier_provider]"}
+			return answer{}, &auth.ArgumentError{Reason: "give either [name] or [earlier_provider]"}
 		}
-		people, err := s.security.DisabledAtEarlierProvider(ctx, r.who)
+		people, err := s.store.SSO.DisabledAtEarlierProvider(ctx, r.who)
 		return ok(object{{"people", people}}), err
 	}
-	people, err := s.security.People(ctx, r.who, r.params["name"])
+	people, err := s.store.SSO.People(ctx, r.who, r.params["name"])
 	return ok(object{{"people", people}}), err
 }
 
 func (s *server) enablePerson(ctx context.Context, r *request) (answer, error) {
-	existed, err := s.security.SetPersonEnabled(ctx, r.who, r.segment("username"), true)
+	existed, err := s.store.SSO.SetPersonEnabled(ctx, r.who, r.segment("username"), true)
 	return foundOne(existed), err
 }
 
 func (s *server) disablePerson(ctx context.Context, r *request) (answer, error) {
-	existed, err := s.security.SetPersonEnabled(ctx, r.who, r.segment("username"), false)
+	existed, err := s.store.SSO.SetPersonEnabled(ctx, r.who, r.segment("username"), false)
 	return foundOne(existed), err
 }
 
 func (s *server) deletePerson(ctx context.Context, r *request) (answer, error) {
-	existed, err := s.security.DeletePerson(ctx, r.who, r.segment("username"))
+	existed, err := s.store.SSO.DeletePerson(ctx, r.who, r.segment("username"))
 	return foundOne(existed), err
 }
 
 func (s *server) whoAmI(ctx context.Context, r *request) (answer, error) {
-	me, err := s.security.Self(ctx, r.who)
+	me, err := s.store.SSO.Self(ctx, r.who)
 	return ok(me), err
 }

@@ -32,7 +32,7 @@ func (s *server) hasPrivileges(ctx context.Context, r *request) (answer, error) 
 			return answer{}, err
 		}
 	}
-	a, err := s.security.HasPrivileges(ctx, r.who, name, asked)
+	a, err := s.store.Users.HasPrivileges(ctx, r.who, name, asked)
 	if name == "" {
 		name = r.who.Username
 	}
@@ -40,12 +40,12 @@ func (s *server) hasPrivileges(ctx context.Context, r *request) (answer, error) 
 }
 
 func (s *server) userPrivileges(ctx context.Context, r *request) (answer, error) {
-	p, err := s.security.UserPrivileges(ctx, r.who)
+	p, err := s.store.Users.UserPrivileges(ctx, r.who)
 	return ok(p), err
 }
 
 func (s *server) builtinPrivileges(ctx context.Context, r *request) (answer, error) {
-	p, err := s.security.BuiltinPrivileges(ctx, r.who)
+	p, err := s.store.Users.BuiltinPrivileges(ctx, r.who)
 	return ok(p), err
 }
 
@@ -75,7 +75,7 @@ func (b *byApplication) add(application, name string, value any) {
 // privileges and none of them exists; the name of an application alone does not count.
 func (s *server) privileges(ctx context.Context, r *request) (answer, error) {
 	names := r.names("name")
-	list, err := s.security.Privileges(ctx, r.who, r.segment("application"), names)
+	list, err := s.store.Users.Privileges(ctx, r.who, r.segment("application"), names)
 	found := forPrivileges(len(list))
 	for _, p := range list {
 		found.add(p.Application, p.Name, privilegeOf(p))
@@ -96,7 +96,7 @@ func (s *server) putPrivileges(ctx context.Context, r *request) (answer, error) 
 	if err != nil {
 		return answer{}, err
 	}
-	isNew, err := s.security.PutPrivileges(ctx, r.who, list)
+	isNew, err := s.store.Users.PutPrivileges(ctx, r.who, list)
 	if err != nil {
 		return answer{}, err
 	}
@@ -112,7 +112,7 @@ func (s *server) deletePrivileges(ctx context.Context, r *request) (answer, erro
 	if names == nil {
 		return answer{}, validationFailed("privileges are missing")
 	}
-	existed, err := s.security.DeletePrivileges(ctx, r.who, application, names)
+	existed, err := s.store.Users.DeletePrivileges(ctx, r.who, application, names)
 	if err != nil {
 		return answer{}, err
 	}

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"jeton/auth"
 	"jeton/model/clustersettings"
 	"jeton/ops"
-	"jeton/security"
 )
 
 // probeCheck is one named check of a probe.
@@ -32,14 +32,14 @@ func (s *server) live(_ context.Context, r *request) (answer, error) {
 // text of an unexpected error.
 func (s *server) ready(ctx context.Context, r *request) (answer, error) {
 	cluster := probeCheck{name: "cluster"}
-	if err := s.security.Ready(ctx); err != nil {
+	if err := s.auth.Ready(ctx); err != nil {
 		f, known := describe(r, err)
 		s.logFailure(ctx, r, err, known)
 		cluster.why = f.reason
-		if notReady, ok := errors.AsType[*security.NotReadyError](err); ok {
+		if notReady, ok := errors.AsType[*auth.NotReadyError](err); ok {
 			cluster.why = notReady.Reason
-		} else if r.flag("verbose") && errors.Is(err, security.ErrNoLeader) {
-			cluster.why = whyNoLeader(s.admin.VoterStatus(ctx))
+		} else if r.flag("verbose") && errors.Is(err, auth.ErrNoLeader) {
+			cluster.why = whyNoLeader(s.ops.VoterStatus(ctx))
 		}
 	}
 	answers := probeCheck{name: "http"}
@@ -48,8 +48,8 @@ func (s *server) ready(ctx context.Context, r *request) (answer, error) {
 	}
 	checks := []probeCheck{answers, cluster}
 	if r.flag("verbose") {
-		checks = append(checks, freshnessChecks(s.admin.Freshness())...)
-		checks = append(checks, resilienceCheck(s.admin.Resilience()))
+		checks = append(checks, freshnessChecks(s.ops.Freshness())...)
+		checks = append(checks, resilienceCheck(s.ops.Resilience()))
 	}
 	return r.probe("readyz", checks...), nil
 }

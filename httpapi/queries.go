@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 
-	"jeton/security"
+	"jeton/store/users"
 )
 
 type queriedUsers struct {
@@ -14,12 +14,12 @@ type queriedUsers struct {
 }
 
 type queriedUser struct {
-	security.User
+	users.User
 	Sort []any `json:"_sort,omitempty"`
 }
 
 func (s *server) queryUsers(ctx context.Context, r *request) (answer, error) {
-	page, err := s.security.QueryUsers(ctx, r.who, r.body)
+	page, err := s.store.Users.QueryUsers(ctx, r.who, r.body)
 	body := queriedUsers{Total: page.Total, Count: len(page.Hits), Users: []queriedUser{}}
 	for _, hit := range page.Hits {
 		body.Users = append(body.Users, queriedUser{hit.Value, hit.Sort})
@@ -34,7 +34,7 @@ type queriedRoles struct {
 }
 
 func (s *server) queryRoles(ctx context.Context, r *request) (answer, error) {
-	page, err := s.security.QueryRoles(ctx, r.who, r.body)
+	page, err := s.store.Users.QueryRoles(ctx, r.who, r.body)
 	body := queriedRoles{Total: page.Total, Count: len(page.Hits), Roles: []extended{}}
 	for _, hit := range page.Hits {
 		body.Roles = append(body.Roles, extended{

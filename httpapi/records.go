@@ -6,9 +6,10 @@ import (
 	"encoding/json"
 	"net/http"
 
+	"jeton/auth"
 	"jeton/internal/text/timevalue"
 	"jeton/model/resource"
-	"jeton/security"
+	"jeton/store/records"
 )
 
 // recordAPI has what is special about the routes of a kind of record.
@@ -78,7 +79,7 @@ func (h recordHandlers) put(s *server, ctx context.Context, r *request) (answer,
 	if err != nil {
 		return answer{}, err
 	}
-	isNew, warnings, err := s.security.PutBody(ctx, r.who, h.kind, h.name(r), body)
+	isNew, warnings, err := s.store.Records.PutBody(ctx, r.who, h.kind, h.name(r), body)
 	if stored := specialAPIs[h.kind].stored; stored != nil {
 		return stored(createdWithWarnings{isNew, warnings}), err
 	}
@@ -86,12 +87,12 @@ func (h recordHandlers) put(s *server, ctx context.Context, r *request) (answer,
 }
 
 func (h recordHandlers) delete(s *server, ctx context.Context, r *request) (answer, error) {
-	existed, err := s.security.Delete(ctx, r.who, h.kind, h.name(r), r.flag("force"))
+	existed, err := s.store.Records.Delete(ctx, r.who, h.kind, h.name(r), r.flag("force"))
 	return foundOne(existed), err
 }
 
 func (h recordHandlers) get(s *server, ctx context.Context, r *request) (answer, error) {
-	records, err := s.security.Records(ctx, r.who, h.kind, h.name(r))
+	records, err := s.store.Records.Records(ctx, r.who, h.kind, h.name(r))
 	if err != nil {
 		return answer{}, err
 	}
@@ -99,11 +100,11 @@ func (h recordHandlers) get(s *server, ctx context.Context, r *request) (answer,
 }
 
 func (h recordHandlers) list(s *server, ctx context.Context, r *request) (answer, error) {
-	count, records, err := s.security.RecordsSeq(ctx, r.who, h.kind, nil)
+	count, records, err := s.store.Records.RecordsSeq(ctx, r.who, h.kind, nil)
 	return long(object{{"count", count}, {h.kind.Plural(), arrayOf(records, h.shown)}}), err
 }
 
-func (h recordHandlers) shown(r security.Record) object {
+func (h recordHandlers) shown(r records.Record) object {
 	shown, body := object{{"name", r.Name}}, resource.BodyOf(r.Settings)
 	for _, f := range h.kind.Fields {
 		if value, set := body[f.Key]; set && string(value) != "null" {
@@ -113,7 +114,7 @@ func (h recordHandlers) shown(r security.Record) object {
 	return append(shown, member{"creation", r.Created}, member{"creator", r.Creator})
 }
 
-func recordNotFound(_ *request, e *security.NotFoundError) *fault {
+func recordNotFound(_ *request, e *auth.NotFoundError) *fault {
 	return &fault{status: http.StatusNotFound, kind: "resource_not_found_exception", reason: e.Error()}
 }
 

@@ -10,7 +10,7 @@ import (
 const renewalPath = "/_jeton/renewal"
 
 func (s *server) renewal(ctx context.Context, r *request) (answer, error) {
-	status, err := s.security.Renewal(ctx, r.who)
+	status, err := s.store.Tokens.Renewal(ctx, r.who)
 	return ok(response.Renewal(status)), err
 }
 
@@ -19,7 +19,7 @@ func (s *server) renewToken(ctx context.Context, r *request) (answer, error) {
 	if err := r.decodeBody("renew_service_token_request", map[string]any{"hash": &hash}); err != nil {
 		return answer{}, err
 	}
-	status, err := s.security.RenewOwnToken(ctx, r.who, hash)
+	status, err := s.store.Tokens.RenewOwnToken(ctx, r.who, hash)
 	return ok(response.Renewal(status)), err
 }
 
@@ -28,11 +28,11 @@ func (s *server) enroll(ctx context.Context, r *request) (answer, error) {
 	if err := r.decodeBody("enrollment_request", map[string]any{"enrollment_string": &text, "hash": &hash}); err != nil {
 		return answer{}, err
 	}
-	status, err := s.security.Enroll(ctx, token.SecretFrom(text), hash)
+	status, err := s.store.Tokens.Enroll(ctx, token.SecretFrom(text), hash)
 	return ok(response.Renewal(status)), err
 }
 
 func (s *server) addresses(ctx context.Context, r *request) (answer, error) {
-	uuid, addresses, err := s.security.Addresses(ctx, r.who)
+	uuid, addresses, err := s.store.Tokens.Addresses(ctx, r.who)
 	return ok(response.Addresses{ClusterUUID: uuid, Addresses: addresses}), err
 }

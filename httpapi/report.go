@@ -8,7 +8,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"jeton/security"
+	"jeton/auth"
 )
 
 // Jeton's own headers, which show how a request was decided.
@@ -24,7 +24,7 @@ const (
 
 // setReportHeaders runs when the status is known and nothing has been sent. It reports how many
 // members confirmed a revocation only if the change is acknowledged.
-func setReportHeaders(response *echo.Response, r *request, report *security.Report) {
+func setReportHeaders(response *echo.Response, r *request, report *auth.Report) {
 	if read := report.Read(); read != "" {
 		response.Header().Set(readHeader, read)
 	}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"jeton/auth"
 	"jeton/internal/text/safetext"
-	"jeton/security"
 )
 
 // request is a decoded HTTP request. It exists before any check, so that errors also have the
@@ -42,16 +42,16 @@ type request struct {
 
 	// authorization is the caller's credential, as the value of an Authorization header.
 	authorization string
-	assertion     *security.Assertion   // the JWT of a form, instead of authorization
-	client        *security.OAuthClient // the id and secret of a form, instead of authorization
-	report        *security.Report      // nil before begin
-	etag          string                // of the record in the response
-	showsReport   bool                  // the response has the report in its headers
+	assertion     *auth.Assertion   // the JWT of a form, instead of authorization
+	client        *auth.OAuthClient // the id and secret of a form, instead of authorization
+	report        *auth.Report      // nil before begin
+	etag          string            // of the record in the response
+	showsReport   bool              // the response has the report in its headers
 
 	// Known once the request is authenticated.
-	who        security.Identity
+	who        auth.Identity
 	refusedJWT bool   // a grant reports this with a 400
-	read       string // see security.Report; "" if nothing was looked up
+	read       string // see auth.Report; "" if nothing was looked up
 
 	form     url.Values // the body, if the route takes a form
 	body     []byte

@@ -5,14 +5,14 @@ import (
 	"net/url"
 	"strings"
 
+	"jeton/auth"
 	"jeton/model/gateway"
 	"jeton/model/service"
-	"jeton/security"
 )
 
 // statedRequirement is what a gateway requires of a caller, and how it wants callers to be challenged.
 type statedRequirement struct {
-	security.GatewayRequirement
+	auth.GatewayRequirement
 	text string // as the gateway has written it
 	// basicOnly is for clients that can send a token only as a password. nginx 1.22 passes on
 	// only the first challenge, and registry clients take the realm of Bearer for a URL.
@@ -31,14 +31,14 @@ const gatewayBasicChallenge = `Basic realm="security", charset="UTF-8"`
 
 // challenges are those of RFC 6750 and RFC 7617. Browsers ask for a password when they are offered
 // Basic, so it is offered only if the gateway asks for it or admits users.
-func (want statedRequirement) challenges(e *security.AuthenticationError) []string {
+func (want statedRequirement) challenges(e *auth.AuthenticationError) []string {
 	if want.basicOnly {
 		return []string{gatewayBasicChallenge}
 	}
 	challenges := []string{`Bearer realm="security"`}
-	if e.Kind == security.BadJWT {
+	if e.Kind == auth.BadJWT {
 		challenges[0] = jwtChallenge(e.Reason)
-	} else if e.Kind != security.MissingCredentials {
+	} else if e.Kind != auth.MissingCredentials {
 		challenges[0] += `, error="invalid_token"`
 	}
 	if want.Users {
@@ -107,7 +107,7 @@ func parseRequirement(text string) (statedRequirement, error) {
 		case gateway.ParamAudience:
 			want.Audience = p.Value
 		default:
-			want.Conditions = append(want.Conditions, security.GatewayCondition{Kind: security.GatewayConditionKind(p.Name), Values: p.Values()})
+			want.Conditions = append(want.Conditions, auth.GatewayCondition{Kind: auth.GatewayConditionKind(p.Name), Values: p.Values()})
 		}
 	}
 	return want, err

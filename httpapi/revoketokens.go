@@ -8,6 +8,6 @@ func (s *server) revokeTokens(ctx context.Context, r *request) (answer, error) {
 	if r.decodeBody("revoke_tokens_request", map[string]any{"names": &names}) != nil {
 		return answer{}, illegalArgument("the body must be an object with a list of tokens in [names]")
 	}
-	found, err := s.security.DeleteServiceTokens(ctx, r.who, names)
+	found, err := s.store.Tokens.DeleteServiceTokens(ctx, r.who, names)
 	return ok(map[string][]bool{"found": found}), err
 }

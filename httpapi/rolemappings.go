@@ -6,9 +6,9 @@ import (
 	"errors"
 	"slices"
 
+	"jeton/auth"
 	"jeton/model/resource"
 	"jeton/model/rolemapping"
-	"jeton/security"
 )
 
 // roleMappings responds as Elasticsearch does, with an object that has each mapping by its name.
@@ -18,8 +18,8 @@ func (s *server) roleMappings(ctx context.Context, r *request) (answer, error) {
 	if len(names) == 1 {
 		only = resource.Name(names)
 	}
-	records, err := s.security.Records(ctx, r.who, resource.RoleMappings, only)
-	if _, missing := errors.AsType[*security.NotFoundError](err); missing {
+	records, err := s.store.Records.Records(ctx, r.who, resource.RoleMappings, only)
+	if _, missing := errors.AsType[*auth.NotFoundError](err); missing {
 		err = nil // the response is an empty object
 	}
 	for _, record := range records {

@@ -6,13 +6,13 @@ import (
 	"errors"
 
 	"jeton/model/account"
-	"jeton/security"
+	"jeton/store/users"
 )
 
 // roles returns the roles that exist; see users. A descriptor marshals itself.
 func (s *server) roles(ctx context.Context, r *request) (answer, error) {
 	names := r.namesOrWhole("name")
-	list, err := s.security.Roles(ctx, r.who, names)
+	list, err := s.store.Users.Roles(ctx, r.who, names)
 	body := make(object, 0, len(list))
 	for _, role := range list {
 		body = append(body, member{role.Name, role.Descriptor})
@@ -29,12 +29,12 @@ func (s *server) putRole(ctx context.Context, r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	isNew, err := s.security.PutRole(ctx, r.who, r.segment("name"), d)
+	isNew, err := s.store.Users.PutRole(ctx, r.who, r.segment("name"), d)
 	return ok(createdRole{created{isNew}}), err
 }
 
 func (s *server) deleteRole(ctx context.Context, r *request) (answer, error) {
-	existed, err := s.security.DeleteRole(ctx, r.who, r.segment("name"))
+	existed, err := s.store.Users.DeleteRole(ctx, r.who, r.segment("name"))
 	return foundOne(existed), err
 }
 
@@ -43,14 +43,14 @@ func (s *server) putRoles(ctx context.Context, r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	result, err := s.security.PutRoles(ctx, r.who, roles)
+	result, err := s.store.Users.PutRoles(ctx, r.who, roles)
 	result.Failed = append(result.Failed, wrong...)
 	return s.bulkAnswer(ctx, r, result), err
 }
 
 // decodeRoles reads role descriptors by name. One that cannot be parsed makes the whole request
 // fail. One that can be parsed but is invalid is returned in wrong, and fails alone.
-func (r *request) decodeRoles(work *account.Work) (roles []security.Role, wrong []security.BulkFailure, err error) {
+func (r *request) decodeRoles(work *account.Work) (roles []users.Role, wrong []users.BulkFailure, err error) {
 	var sent []namedDescriptor
 	p := newParser("bulk_update_roles_request_payload", r.body)
 	byName := func(name string) any {
@@ -67,13 +67,13 @@ func (r *request) decodeRoles(work *account.Work) (roles []security.Role, wrong 
 		e, refused := errors.AsType[*account.DescriptorError](err)
 		switch {
 		case refused && e.Validation:
-			wrong = append(wrong, security.BulkFailure{Name: named.name, Err: err})
+			wrong = append(wrong, users.BulkFailure{Name: named.name, Err: err})
 		case refused:
 			return nil, nil, unparsable("role [" + named.name + "]: " + err.Error())
 		case err != nil:
 			return nil, nil, err
 		default:
-			roles = append(roles, security.Role{Name: named.name, Descriptor: d})
+			roles = append(roles, users.Role{Name: named.name, Descriptor: d})
 		}
 	}
 	return roles, wrong, nil
@@ -93,7 +93,7 @@ func (s *server) deleteRoles(ctx context.Context, r *request) (answer, error) {
 	if names == nil {
 		return answer{}, illegalArgument("Required [names]")
 	}
-	result, err := s.security.DeleteRoles(ctx, r.who, names)
+	result, err := s.store.Users.DeleteRoles(ctx, r.who, names)
 	return s.bulkAnswer(ctx, r, result), err
 }
 
@@ -103,7 +103,7 @@ type bulkErrors struct {
 }
 
 // bulkAnswer reports the outcome of each role. It leaves out keys that have no roles.
-func (s *server) bulkAnswer(ctx context.Context, r *request, b security.BulkResult) answer {
+func (s *server) bulkAnswer(ctx context.Context, r *request, b users.BulkResult) answer {
 	for i, name := range b.NotFound {
 		b.NotFound[i] = r.redact(name)
 	}
@@ -124,7 +124,7 @@ func (s *server) bulkAnswer(ctx context.Context, r *request, b security.BulkResu
 	return ok(body)
 }
 
-func (s *server) bulkErrors(ctx context.Context, r *request, failed []security.BulkFailure) bulkErrors {
+func (s *server) bulkErrors(ctx context.Context, r *request, failed []users.BulkFailure) bulkErrors {
 	e := bulkErrors{Details: map[string]object{}}
 	names := map[string]bool{} // different names may be redacted to the same key
 	for _, failure := range failed {

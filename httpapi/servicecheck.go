@@ -9,7 +9,7 @@ import (
 
 	"jeton/client/tokentext"
 	"jeton/model/service"
-	"jeton/security"
+	"jeton/protect"
 )
 
 // checkPath is for gateways that can state only a path. The service's name follows it, and then the
@@ -92,14 +92,14 @@ func forwardedRequest(hr *http.Request) service.Request {
 
 // checkService lets a service's rules decide. If the request may pass, it sets the headers of the response
 // that only services have.
-func (s *server) checkService(ctx context.Context, r *request, claims gatewayClaims, response http.Header) (security.Passage, error) {
+func (s *server) checkService(ctx context.Context, r *request, claims gatewayClaims, response http.Header) (protect.Passage, error) {
 	h, want := claims.Header, claims.want
 	guard := h.Get(guardHeader)
 	floor, err := guardFloor(h)
 	if err != nil {
-		return security.Passage{}, err
+		return protect.Passage{}, err
 	}
-	passage, err := s.security.CheckService(ctx, security.ServiceRequest{
+	passage, err := s.protect.CheckService(ctx, protect.ServiceRequest{
 		Service: want.service, Request: want.request,
 		Authorizations: h["Authorization"], Keys: h[keyHeader], Header: h,
 		TokenHeader: want.tokenHeader, AnyTokenHeader: want.anyTokenHeader,
@@ -110,11 +110,11 @@ func (s *server) checkService(ctx context.Context, r *request, claims gatewayCla
 		text, _ := json.Marshal(passage.Decision) // strings cannot fail
 		response.Set(decisionHeader, string(text))
 	}
-	if e, ok := errors.AsType[*security.TokenHeaderError](err); ok {
+	if e, ok := errors.AsType[*protect.TokenHeaderError](err); ok {
 		if guard != "" { // it asks again, so the caller is not refused
 			response.Set(tokenHeaderHeader, e.TokenHeader)
 		} else {
-			s.security.AuditMisconfigured(ctx, "the gateway's configuration is outdated: "+e.Error())
+			s.auth.AuditMisconfigured(ctx, "the gateway's configuration is outdated: "+e.Error())
 		}
 		err = &requirementError{e.Error(), "generate the gateway's configuration again, or upgrade the guard"}
 	}
@@ -133,7 +133,7 @@ func (s *server) checkService(ctx context.Context, r *request, claims gatewayCla
 
 // answerPassage sets the headers by which the gateway replaces the caller's. One that may hold a
 // credential is empty, unless the service may get its value.
-func answerPassage(p security.Passage, claims gatewayClaims, response http.Header) {
+func answerPassage(p protect.Passage, claims gatewayClaims, response http.Header) {
 	values := []string{p.Authorization, p.Key, ""}
 	if p.AnyPath {
 		values[2] = "true"

@@ -25,7 +25,7 @@ func ordersWorld(t *testing.T) *world {
 
 func TestAGatewayStatesTheServiceAndTheCallersRequest(t *testing.T) {
 	w := ordersWorld(t)
-	address := serve(t, Config{Security: w.Service, Admin: w.admin})
+	address := serve(t, w.with(Config{}))
 	const (
 		byQuery, byHeader = "GET /_jeton/auth?service=shop/orders", "\nX-Jeton-Require: service=shop/orders"
 		worker, nobody    = "\nAuthorization: Bearer $worker", "\nAuthorization: none"

@@ -10,7 +10,7 @@ import (
 // clusterSettings returns the settings that are set and, if asked for, the defaults of the
 // others. There are no transient settings.
 func (s *server) clusterSettings(ctx context.Context, r *request) (answer, error) {
-	settings, err := s.admin.ClusterSettings(ctx, r.who)
+	settings, err := s.ops.ClusterSettings(ctx, r.who)
 	body := object{{"persistent", r.settingsForm(settings, true)}, {"transient", object{}}}
 	if r.flag("include_defaults") {
 		body = append(body, member{"defaults", r.settingsForm(settings, false)})
@@ -24,7 +24,7 @@ func (s *server) putClusterSettings(ctx context.Context, r *request) (answer, er
 	if err != nil {
 		return answer{}, err
 	}
-	set, err := s.admin.PutClusterSettings(ctx, r.who, texts)
+	set, err := s.ops.PutClusterSettings(ctx, r.who, texts)
 	return ok(object{{"acknowledged", true}, {"persistent", r.settingsForm(set, true)}, {"transient", object{}}}), err
 }
 

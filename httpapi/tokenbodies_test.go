@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"jeton/security"
+	"jeton/auth"
 )
 
 func TestTheTokenServiceMayBeOff(t *testing.T) {
-	w := newWorld(func(c *security.Config) { c.Tokens.Enabled = false })
+	w := newWorld(func(c *auth.Config) { c.Tokens.Enabled = false })
 	for _, request := range []string{`POST /_security/oauth2/token {"grant_type":"client_credentials"}`, `DELETE /_security/oauth2/token {"username":"joe"}`} {
 		const want = `"type":"feature_not_enabled_exception","reason":"security tokens are not enabled","disabled.feature":"security_tokens"},"status":400}`
 		if a := w.ask(request); a.Code != http.StatusBadRequest || !strings.HasSuffix(a.Body.String(), want) {
@@ -23,7 +23,7 @@ func TestTheTokenServiceMayBeOff(t *testing.T) {
 
 // The last use is stored to the hour.
 func TestUnusedForLimitsTheList(t *testing.T) {
-	w := newWorld(func(c *security.Config) { c.Now = func() time.Time { return worldTime.Add(48 * time.Hour) } })
+	w := newWorld(func(c *auth.Config) { c.Now = func() time.Time { return worldTime.Add(48 * time.Hour) } })
 	for unused, want := range map[string]string{"2d": `{"count":6}`, "3d": `{"count":0}`} {
 		if a := w.ask("GET /_security/service/_credentials?filter_path=count&unused_for=" + unused); a.Body.String() != want {
 			t.Errorf("%s: %d %s", unused, a.Code, a.Body)
@@ -32,7 +32,7 @@ func TestUnusedForLimitsTheList(t *testing.T) {
 }
 
 func TestServiceAccountAPIsNeedTLSInProduction(t *testing.T) {
-	w := newWorld(func(c *security.Config) { c.RequireTLS = true })
+	w := newWorld(func(c *auth.Config) { c.RequireTLS = true })
 	const token = "/_security/service/elastic/fleet-server/credential"
 	for request, feature := range map[string]string{
 		"GET /_security/service":         "get service accounts",
@@ -45,7 +45,7 @@ func TestServiceAccountAPIsNeedTLSInProduction(t *testing.T) {
 			t.Errorf("%s: %d %s", request, a.Code, a.Body)
 		}
 	}
-	a := exchange(t, serve(t, Config{Security: w.Service, Admin: w.admin}), "GET /\nAuthorization: "+asFleet)
+	a := exchange(t, serve(t, w.with(Config{})), "GET /\nAuthorization: "+asFleet)
 	const want = `{"error":{"root_cause":[{"type":"exception","reason":"[service account authentication] requires TLS for the HTTP interface"}],` +
 		`"type":"security_exception","reason":"error attempting to authenticate request","caused_by":{"type":"exception",`
 	if a.status != http.StatusUnauthorized || !strings.HasPrefix(a.body, want) {
@@ -120,7 +120,7 @@ func FuzzBodiesOfTokens(f *testing.F) {
 		f.Add(uint(place), body)
 	}
 	w := newWorld()
-	h := New(Config{Security: w.Service, Admin: w.admin, TokenService: true})
+	h := New(w.with(Config{TokenService: true}))
 	f.Fuzz(func(t *testing.T, place uint, body string) {
 		at := places[place%uint(len(places))]
 		method, uri, _ := strings.Cut(at, " ")

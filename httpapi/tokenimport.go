@@ -19,7 +19,7 @@ func (s *server) importKeys(ctx context.Context, r *request) (answer, error) {
 	if !valid { // the decoder's error could quote a key
 		return answer{}, illegalArgument("the body must have [keys], each with [account], [name], [sha256] and optionally [roles] and [expires] in Unix milliseconds, and may have [dry_run] and [revive]")
 	}
-	result, err := s.security.ImportKeys(ctx, r.who, body)
+	result, err := s.store.Tokens.ImportKeys(ctx, r.who, body)
 	if result.Problems != nil && !body.DryRun {
 		first := result.Problems[0]
 		return answer{}, illegalArgument("nothing was imported, because of [keys][%d]: %s; [dry_run] lists all problems", first.Index, first.Reason)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"jeton/internal/text/timevalue"
-	"jeton/security"
+	"jeton/store/tokens"
 )
 
 // Jeton extends Elasticsearch's service account tokens: they can expire, have
@@ -16,8 +16,8 @@ import (
 
 // decodeTokenOptions reads the body of a request to create a token. `expiration` and `metadata`
 // are named as for API keys.
-func (r *request) decodeTokenOptions() (security.TokenOptions, error) {
-	var o security.TokenOptions
+func (r *request) decodeTokenOptions() (tokens.TokenOptions, error) {
+	var o tokens.TokenOptions
 	if len(r.body) == 0 {
 		return o, nil
 	}
@@ -51,11 +51,11 @@ func parseEnrollWithin(text *string) (time.Duration, error) {
 }
 
 type rotatedToken struct {
-	Rotated       bool                  `json:"rotated"`
-	Token         security.CreatedToken `json:"token"`
-	PreviousUntil int64                 `json:"previous_secret_valid_until,omitempty"` // Unix milliseconds
+	Rotated       bool                `json:"rotated"`
+	Token         tokens.CreatedToken `json:"token"`
+	PreviousUntil int64               `json:"previous_secret_valid_until,omitempty"` // Unix milliseconds
 
-	Revoked *security.RevokedSecret `json:"revoked_secret,omitempty"`
+	Revoked *tokens.RevokedSecret `json:"revoked_secret,omitempty"`
 }
 
 // rotateToken takes an optional `grace_period`, during which the old secret stays valid, and an
@@ -65,11 +65,11 @@ func (s *server) rotateToken(ctx context.Context, r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	t, err := s.security.RenewServiceToken(ctx, r.who, r.segment("namespace"), r.segment("service"), r.segment("name"), rotation)
+	t, err := s.store.Tokens.RenewServiceToken(ctx, r.who, r.segment("namespace"), r.segment("service"), r.segment("name"), rotation)
 	return ok(rotatedToken{true, t, t.PreviousUntil, t.Revoked}), err
 }
 
-func (r *request) decodeRotation() (rotation security.Rotation, err error) {
+func (r *request) decodeRotation() (rotation tokens.Rotation, err error) {
 	var text, expiration, enrollWithin *string
 	fields := map[string]any{"grace_period": &text, "expiration": &expiration, "renewable": &rotation.Renewable, "enroll_within": &enrollWithin}
 	if err := r.decodeBody("rotate_service_token_request", fields); err != nil {
@@ -92,12 +92,12 @@ func (r *request) decodeRotation() (rotation security.Rotation, err error) {
 type accountCredential struct {
 	ServiceAccount string `json:"service_account"`
 	Name           string `json:"name"`
-	security.TokenInfo
+	tokens.TokenInfo
 }
 
 // tokenFilter reads the parameters of allCredentials.
-func (r *request) tokenFilter() (f security.TokenFilter, err error) {
-	f = security.TokenFilter{Match: r.params["match"], Imported: r.flag("imported"), OrAtRisk: r.flag("or_at_risk")}
+func (r *request) tokenFilter() (f tokens.TokenFilter, err error) {
+	f = tokens.TokenFilter{Match: r.params["match"], Imported: r.flag("imported"), OrAtRisk: r.flag("or_at_risk")}
 	if name, given := r.params["created_by"]; given {
 		if f.Imported {
 			return f, illegalArgument("give either [created_by] or [imported]")
@@ -124,7 +124,7 @@ func (s *server) allCredentials(ctx context.Context, r *request) (answer, error)
 	if err != nil {
 		return answer{}, err
 	}
-	list, err := s.security.ListTokens(ctx, r.who, filter)
+	list, err := s.store.Tokens.ListTokens(ctx, r.who, filter)
 	body := object{{"count", list.Count}, {"credentials", credentialsOf(list.Tokens)}}
 	if list.UsesMissingFrom != nil {
 		body = append(body, member{"uses_missing_from", list.UsesMissingFrom})
@@ -137,7 +137,7 @@ func (s *server) allCredentials(ctx context.Context, r *request) (answer, error)
 
 // credentialsOf is an array of tokens with their accounts. It reuses its memory, because each garbage collection
 // during a long list would read the whole state.
-func credentialsOf(tokens iter.Seq[security.TokenInfo]) part {
+func credentialsOf(list iter.Seq[tokens.TokenInfo]) part {
 	var shown accountCredential
 	var buffer bytes.Buffer
 	write := func(w writer) error {
@@ -146,7 +146,7 @@ func credentialsOf(tokens iter.Seq[security.TokenInfo]) part {
 		_, _ = w.Write(value)
 		return err
 	}
-	return arrayOf(tokens, func(t security.TokenInfo) part {
+	return arrayOf(list, func(t tokens.TokenInfo) part {
 		shown = accountCredential{t.Account, t.Name, t}
 		return write
 	})

@@ -4,12 +4,13 @@ import (
 	"context"
 	"iter"
 
-	"jeton/security"
+	"jeton/auth"
+	"jeton/store/tokens"
 )
 
 type createdToken struct {
-	Created bool                  `json:"created"`
-	Token   security.CreatedToken `json:"token"`
+	Created bool                `json:"created"`
+	Token   tokens.CreatedToken `json:"token"`
 }
 
 // createToken takes an optional body, which Elasticsearch does not.
@@ -18,7 +19,7 @@ func (s *server) createToken(ctx context.Context, r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	t, err := s.security.CreateServiceToken(ctx, r.who, r.segment("namespace"), r.segment("service"), r.segment("name"), o)
+	t, err := s.store.Tokens.CreateServiceToken(ctx, r.who, r.segment("namespace"), r.segment("service"), r.segment("name"), o)
 	return ok(createdToken{true, t}), err
 }
 
@@ -27,7 +28,7 @@ type found struct {
 }
 
 func (s *server) deleteToken(ctx context.Context, r *request) (answer, error) {
-	existed, err := s.security.DeleteServiceToken(ctx, r.who, r.segment("namespace"), r.segment("service"), r.segment("name"))
+	existed, err := s.store.Tokens.DeleteServiceToken(ctx, r.who, r.segment("namespace"), r.segment("service"), r.segment("name"))
 	return foundOne(existed), err
 }
 
@@ -35,7 +36,7 @@ func (s *server) deleteToken(ctx context.Context, r *request) (answer, error) {
 // file tokens, the newer one those of all nodes.
 func (s *server) credentials(ctx context.Context, r *request) (answer, error) {
 	legacy := r.media.legacy()
-	c, err := s.security.MatchingCredentials(ctx, r.who, r.segment("namespace"), r.segment("service"), r.params["match"], !legacy)
+	c, err := s.store.Tokens.MatchingCredentials(ctx, r.who, r.segment("namespace"), r.segment("service"), r.params["match"], !legacy)
 	if err != nil {
 		return answer{}, err
 	}
@@ -59,7 +60,7 @@ type nodeNames struct {
 }
 
 // tokensOf is an object of tokens by name. Without detail, each is an empty object.
-func tokensOf(tokens iter.Seq[security.TokenInfo], detail bool) part {
+func tokensOf(tokens iter.Seq[tokens.TokenInfo], detail bool) part {
 	return func(w writer) error {
 		_ = w.WriteByte('{')
 		first := true
@@ -98,11 +99,11 @@ type nodeName struct {
 }
 
 func (s *server) clearTokenCache(ctx context.Context, r *request) (answer, error) {
-	c, err := s.security.ClearTokenCache(ctx, r.who, r.segment("namespace"), r.segment("service"), r.names("name"))
+	c, err := s.auth.ClearTokenCache(ctx, r.who, r.segment("namespace"), r.segment("service"), r.names("name"))
 	return ok(clearedCacheOf(c)), err
 }
 
-func clearedCacheOf(c security.ClearedCache) clearedCache {
+func clearedCacheOf(c auth.ClearedCache) clearedCache {
 	body := clearedCache{Nodes: headerOf(c.Nodes), ClusterName: c.ClusterName, Names: make(map[string]nodeName, len(c.Names))}
 	for id, name := range c.Names {
 		body.Names[id] = nodeName{name}

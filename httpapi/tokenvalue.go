@@ -17,7 +17,7 @@ func (s *server) inspectValue(ctx context.Context, r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	f, err := s.security.InspectValue(ctx, r.who, value)
+	f, err := s.store.Tokens.InspectValue(ctx, r.who, value)
 	return ok(f), err
 }
 
@@ -26,7 +26,7 @@ func (s *server) revokeValue(ctx context.Context, r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	f, err := s.security.RevokeValue(ctx, r.who, value)
+	f, err := s.store.Tokens.RevokeValue(ctx, r.who, value)
 	return ok(f), err
 }
 

@@ -4,14 +4,14 @@ import (
 	"context"
 	"net/http"
 
-	"jeton/security"
+	"jeton/store/users"
 )
 
 // users returns the users that exist. It responds with a 404 if the request names users and none
 // of them exists.
 func (s *server) users(ctx context.Context, r *request) (answer, error) {
 	names := r.namesOrWhole("username")
-	list, err := s.security.Users(ctx, r.who, names)
+	list, err := s.store.Users.Users(ctx, r.who, names)
 	body := make(object, 0, len(list))
 	for _, u := range list {
 		body = append(body, member{u.Username, u})
@@ -56,12 +56,12 @@ func (s *server) putUser(ctx context.Context, r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	isNew, err := s.security.PutUser(ctx, r.who, u)
+	isNew, err := s.store.Users.PutUser(ctx, r.who, u)
 	return ok(created{isNew}), err
 }
 
-func (r *request) decodeUser() (security.UserChange, error) {
-	u := security.UserChange{Username: r.segment("username"), Enabled: true, KeepEnabled: true}
+func (r *request) decodeUser() (users.UserChange, error) {
+	u := users.UserChange{Username: r.segment("username"), Enabled: true, KeepEnabled: true}
 	name := u.Username
 	p := newParser(userParser, r.body)
 	fields := map[string]any{
@@ -85,7 +85,7 @@ func (r *request) decodeUser() (security.UserChange, error) {
 }
 
 func (s *server) deleteUser(ctx context.Context, r *request) (answer, error) {
-	existed, err := s.security.DeleteUser(ctx, r.who, r.segment("username"))
+	existed, err := s.store.Users.DeleteUser(ctx, r.who, r.segment("username"))
 	return foundOne(existed), err
 }
 
@@ -104,7 +104,7 @@ func (s *server) changePassword(ctx context.Context, r *request) (answer, error)
 	if err != nil {
 		return answer{}, err
 	}
-	var p security.NewPassword
+	var p users.NewPassword
 	err = r.decodeBody(passwordParser, map[string]any{
 		"password":      &notNull{&secretField{&p.Clear}},
 		"password_hash": &notNull{&secretField{&p.Hash}},
@@ -112,13 +112,13 @@ func (s *server) changePassword(ctx context.Context, r *request) (answer, error)
 	if err != nil {
 		return answer{}, err
 	}
-	return ok(empty{}), s.security.ChangePassword(ctx, r.who, name, p)
+	return ok(empty{}), s.store.Users.ChangePassword(ctx, r.who, name, p)
 }
 
 func (s *server) enableUser(ctx context.Context, r *request) (answer, error) {
-	return ok(empty{}), s.security.SetUserEnabled(ctx, r.who, r.segment("username"), true)
+	return ok(empty{}), s.store.Users.SetUserEnabled(ctx, r.who, r.segment("username"), true)
 }
 
 func (s *server) disableUser(ctx context.Context, r *request) (answer, error) {
-	return ok(empty{}), s.security.SetUserEnabled(ctx, r.who, r.segment("username"), false)
+	return ok(empty{}), s.store.Users.SetUserEnabled(ctx, r.who, r.segment("username"), false)
 }

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"jeton/auth"
 	"jeton/httpapi/response"
 	"jeton/ops"
-	"jeton/security"
 )
 
 // verifyTimeout is longer than request.timeout, because a million tokens need about 15 s for each comparison, and
@@ -15,8 +15,8 @@ import (
 const verifyTimeout = 2 * time.Minute
 
 func (s *server) verifyNodes(ctx context.Context, r *request) (answer, error) {
-	v, err := s.admin.VerifyNodes(ctx, r.who)
-	if errors.Is(err, security.ErrOutcomeUnknown) {
+	v, err := s.ops.VerifyNodes(ctx, r.who)
+	if errors.Is(err, auth.ErrOutcomeUnknown) {
 		err = context.DeadlineExceeded // a comparison's entry changes no record, so the caller can simply retry
 	}
 	body := response.Verification{Verified: v.Verified, TimedOut: !v.Verified && ctx.Err() != nil, Nodes: []response.VerifiedNode{}}

@@ -12,11 +12,13 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth"
 	"jeton/internal/system/sockets"
 	"jeton/model/account"
 	"jeton/ops"
-	"jeton/security"
+	"jeton/store/oauth"
 	"jeton/store/query"
+	"jeton/store/tokens"
 )
 
 const createToken = "POST /_security/service/elastic/fleet-server/credential/token HTTP/1.1\r\nHost: jeton\r\nConnection: close\r\nAuthorization: " + asElastic + "\r\n"
@@ -77,7 +79,7 @@ func TestABodyLongerThanTheLimitIs413(t *testing.T) {
 
 func TestALargeBodyThatDoesNotArriveGivesItsPlaceToAnother(t *testing.T) {
 	w := newWorld()
-	s := newServer(Config{Security: w.Service, Admin: w.admin, RequestTimeout: 10 * time.Second})
+	s := newServer(w.with(Config{RequestTimeout: 10 * time.Second}))
 	s.largeBodies = sockets.NewLimiter(1)
 	server := httptest.NewServer(s.handler())
 	defer server.Close()
@@ -267,13 +269,13 @@ func TestEveryErrorOfTheDomainHasARow(t *testing.T) {
 // everyRefusal returns an error of each kind that the table must know.
 func everyRefusal() []error {
 	all := []error{
-		&security.AuthenticationError{Kind: security.MissingCredentials}, &security.AuthenticationError{Kind: security.TokenExpired},
-		&security.AuthenticationError{Kind: security.NotTried, Cause: &security.TLSRequiredError{Feature: "x"}},
-		&security.TLSRequiredError{Feature: "x"}, &security.TokenUnknownError{Principal: "apps/worker", Name: "token1"},
-		&security.GrantError{Code: "invalid_grant", Description: "why"}, security.ErrTokensDisabled, security.ErrNothingToInvalidate,
-		&security.PermissionError{}, &security.TokenNameError{}, &security.EmptyPathError{}, &security.UnknownAccountError{},
-		&security.TokenExistsError{},
-		&security.ArgumentError{Reason: "why"}, &security.ValidationError{Reasons: []string{"why"}}, security.ErrTooLarge,
+		&auth.AuthenticationError{Kind: auth.MissingCredentials}, &auth.AuthenticationError{Kind: auth.TokenExpired},
+		&auth.AuthenticationError{Kind: auth.NotTried, Cause: &auth.TLSRequiredError{Feature: "x"}},
+		&auth.TLSRequiredError{Feature: "x"}, &tokens.TokenUnknownError{Principal: "apps/worker", Name: "token1"},
+		&oauth.GrantError{Code: "invalid_grant", Description: "why"}, oauth.ErrTokensDisabled, oauth.ErrNothingToInvalidate,
+		&auth.PermissionError{}, &auth.TokenNameError{}, &auth.EmptyPathError{}, &auth.UnknownAccountError{},
+		&tokens.TokenExistsError{},
+		&auth.ArgumentError{Reason: "why"}, &auth.ValidationError{Reasons: []string{"why"}}, auth.ErrTooLarge,
 		&account.DescriptorError{Reason: "why"}, &account.DescriptorError{Reason: "why", Validation: true},
 		&query.Error{Reason: "why"}, &query.Error{Reason: "[1:1] why", Syntax: true},
 		&ops.NodeError{Kind: ops.NodeUnknown, Reason: "why"}, &ops.NodeError{Kind: ops.NodeConflict, Reason: "why"},
@@ -289,12 +291,12 @@ func everyRefusal() []error {
 
 func TestReadyzSaysWhyANodeIsNotReady(t *testing.T) {
 	for id, c := range map[string]struct{ want, inDetail string }{
-		"no-leader": {security.ErrNoLeader.Error(), whyNoLeader(ops.VoterStatus{Voters: 3, Unreachable: []string{"node1", "node2"}})},
+		"no-leader": {auth.ErrNoLeader.Error(), whyNoLeader(ops.VoterStatus{Voters: 3, Unreachable: []string{"node1", "node2"}})},
 		"bug":       {internalError().reason, internalError().reason},
 	} {
 		w := newWorld()
 		w.silent = []string{"id1", "id2", "id3"}
-		address := serve(t, Config{Security: w.Service, Admin: w.admin})
+		address := serve(t, w.with(Config{}))
 		a := exchange(t, address, "GET /readyz\nAuthorization: none\nX-Request-Id: "+id)
 		if a.status != http.StatusServiceUnavailable || a.body != "not ready: "+c.want+"\n" {
 			t.Errorf("%d %q", a.status, a.body)
@@ -326,5 +328,5 @@ func TestAHandlerMayAbortTheConnection(t *testing.T) {
 	request := httptest.NewRequest("GET", "/readyz", nil)
 	request.Header.Set("X-Request-Id", "abort")
 	w := newWorld()
-	New(Config{Security: w.Service, Admin: w.admin}).ServeHTTP(httptest.NewRecorder(), request)
+	New(w.with(Config{})).ServeHTTP(httptest.NewRecorder(), request)
 }

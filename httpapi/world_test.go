@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -15,14 +14,17 @@ import (
 	"sync"
 	"time"
 
+	"jeton/auth"
 	"jeton/auth/files"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/system/machine"
+	"jeton/internal/testing/servicetest"
 	"jeton/model/token"
 	"jeton/ops"
 	"jeton/ops/comparison"
-	"jeton/security"
+	"jeton/protect"
+	"jeton/store"
 )
 
 // world has the real services of node0, with a log that only node0 writes and reads. node1
@@ -31,8 +33,7 @@ import (
 //
 // Every world has the records that setup creates.
 type world struct {
-	*security.Service
-	admin    *ops.Service
+	*servicetest.Features
 	log      directLog
 	silent   []string       // ids of the members that do not answer
 	onAsk    func()         // if set, called before the members are asked
@@ -41,12 +42,12 @@ type world struct {
 }
 
 var failures = map[string]error{
-	"no-leader":  fmt.Errorf("10.0.0.7: %w", security.ErrNoLeader),
-	"unknown":    fmt.Errorf("10.0.0.7: %w", security.ErrOutcomeUnknown),
-	"overloaded": security.ErrOverloaded,
-	"too-new":    &security.UpgradeError{Older: []string{"node1"}},
-	"too-new-2":  fmt.Errorf("10.0.0.7: %w", security.ErrUpgradeFirst),
-	"removed":    security.ErrNotMember,
+	"no-leader":  fmt.Errorf("10.0.0.7: %w", auth.ErrNoLeader),
+	"unknown":    fmt.Errorf("10.0.0.7: %w", auth.ErrOutcomeUnknown),
+	"overloaded": auth.ErrOverloaded,
+	"too-new":    &auth.UpgradeError{Older: []string{"node1"}},
+	"too-new-2":  fmt.Errorf("10.0.0.7: %w", auth.ErrUpgradeFirst),
+	"removed":    auth.ErrNotMember,
 	"refused":    &peer.Refusal{Reason: "the last voter must stay"},
 	"late":       context.DeadlineExceeded,
 	"bug":        errors.New("open /var/lib/jeton/key: permission denied"),
@@ -54,7 +55,7 @@ var failures = map[string]error{
 }
 
 func failure(ctx context.Context) error {
-	id := security.RequestID(ctx)
+	id := auth.RequestID(ctx)
 	if id == "panic" || id == "abort" {
 		panic(cmp.Or(failures[id], errors.New("a secret that must not leave this process")))
 	}
@@ -104,21 +105,21 @@ var worldTime = time.Date(2026, 1, 1, 0, 0, 0, 0, time.FixedZone("", 3600))
 // begun returns the log after setup, and a replacer for the names of its secrets.
 var begun = sync.OnceValues(func() ([][]byte, *strings.Replacer) {
 	// The files come later, because a node creates no record whose name they have.
-	w := emptyWorld(func(c *security.Config) {
+	w := emptyWorld(func(c *auth.Config) {
 		none := filesIn("testdata/none")
 		c.Files, c.FileUsers, c.FileRoles = none.tokens, none.users, none.roles
 	})
 	ca, err := peer.NewCA("jeton")
 	must(err)
-	_, err = w.admin.BootstrapCluster(context.Background(), ops.Bootstrap{
+	_, err = w.Ops.BootstrapCluster(context.Background(), ops.Bootstrap{
 		UUID: "Xk2", Name: "jeton", CA: fsm.CA{Certificate: string(ca.Certificate), Key: fsm.Sensitive(ca.Key)},
 		Password: token.SecretFrom("changeme"), Node: members{w}.Self().Node,
 	})
 	must(err)
 	for _, m := range (members{w}).Members()[1:] {
-		must(w.admin.AdmitSeededNode(context.Background(), m.Node, func(string) bool { return false }))
+		must(w.Ops.AdmitSeededNode(context.Background(), m.Node, func(string) bool { return false }))
 	}
-	h := New(Config{Security: w.Service, Admin: w.admin})
+	h := New(w.with(Config{}))
 	wrong := token.Bearer{Namespace: "elastic", Service: "fleet-server", Name: "token1", Secret: token.NewSecret()}
 	known := []string{"$wrong", wrong.Encode()}
 	for line := range strings.SplitSeq(strings.TrimSpace(setup), "\n") {
@@ -146,7 +147,7 @@ func known(request string) string {
 	return names.Replace(request)
 }
 
-func newWorld(change ...func(*security.Config)) *world {
+func newWorld(change ...func(*auth.Config)) *world {
 	entries, _ := begun()
 	w := emptyWorld(change...)
 	for i, entry := range entries {
@@ -156,7 +157,7 @@ func newWorld(change ...func(*security.Config)) *world {
 	return w
 }
 
-func emptyWorld(change ...func(*security.Config)) *world {
+func emptyWorld(change ...func(*auth.Config)) *world {
 	w := &world{
 		log: directLog{state: fsm.New()}, silent: []string{"id3"},
 		stats:    ops.NodeStats{Version: "1.0.0", CPUPercent: 3, RAMPercent: 61, HeapPercent: -1, Load1m: 0.5, Load5m: 0.25, Load15m: 0.1, LeaseMillis: 4567},
@@ -165,18 +166,18 @@ func emptyWorld(change ...func(*security.Config)) *world {
 	hashing, err := token.ParseAlgorithm("pbkdf2_1000")
 	must(err)
 	files := node0()
-	config := security.Config{
+	config := auth.Config{
 		Log: &w.log, Peers: members{w}, State: w.log.state, Files: files.tokens, FileUsers: files.users, FileRoles: files.roles, PasswordHashing: hashing,
-		Tokens: security.TokenService{Enabled: true, Timeout: 20 * time.Minute, LoginLifetime: 8 * time.Hour}, AuthTimeout: time.Second,
+		Tokens: auth.TokenService{Enabled: true, Timeout: 20 * time.Minute, LoginLifetime: 8 * time.Hour}, AuthTimeout: time.Second,
 		Now: func() time.Time { return worldTime },
 	}
 	for _, c := range change {
 		c(&config)
 	}
-	w.Service, err = security.New(security.ServiceConfig{Config: config})
+	core, err := auth.New(config)
 	must(err)
-	w.admin = ops.New(ops.Config{
-		Security: w.Service, Peers: members{w}, State: w.log.state, PasswordHashing: hashing,
+	w.Features = servicetest.Assemble(core, protect.Config{}, store.Config{}, ops.Config{
+		Peers:        members{w},
 		Stats:        func() ops.NodeStats { return w.stats },
 		Certificates: func() ops.NodeCertificates { return ops.NodeCertificates{} },
 		NewCA: func(name string) (fsm.CA, error) {
@@ -236,7 +237,7 @@ type directLog struct {
 	entries [][]byte
 }
 
-// Commit implements security.Log.
+// Commit implements auth.Log.
 func (l *directLog) Commit(ctx context.Context, _ uint64, entry []byte) error {
 	if err := failure(ctx); err != nil {
 		return err
@@ -247,24 +248,24 @@ func (l *directLog) Commit(ctx context.Context, _ uint64, entry []byte) error {
 	return l.state.Apply(uint64(len(l.entries)), entry)
 }
 
-// Revoke implements security.Log: of three members two confirm.
+// Revoke implements auth.Log: of three members two confirm.
 func (l *directLog) Revoke(ctx context.Context, term uint64, entry []byte) (peer.Confirmation, error) {
 	return peer.Confirmation{Confirmed: 2, Members: 3}, l.Commit(ctx, term, entry)
 }
 
-// ReadIndex implements security.Log.
+// ReadIndex implements auth.Log.
 func (l *directLog) ReadIndex(ctx context.Context) (uint64, error) {
 	if l.onRound != nil {
 		l.onRound(ctx)
 	}
 	err := failure(ctx)
-	if errors.Is(err, security.ErrOutcomeUnknown) {
+	if errors.Is(err, auth.ErrOutcomeUnknown) {
 		err = nil // only a change can have an unknown outcome
 	}
 	return l.state.Index(), err
 }
 
-// Permit implements security.Log.
+// Permit implements auth.Log.
 func (l *directLog) Permit() peer.ReadPermit {
 	return peer.ReadPermit{Epoch: l.state.Current().Epoch(), Lease: true}
 }
@@ -298,17 +299,11 @@ func (m members) Ask(ctx context.Context, topic string, body []byte) []peer.Answ
 		if slices.Contains(m.w.silent, member.ID) {
 			a.Err = errors.New("did not answer in time")
 		} else {
-			a.Body, a.Err = m.w.topics()[topic](ctx, body)
+			a.Body, a.Err = m.w.Topics()[topic](ctx, body)
 		}
 		answers = append(answers, a)
 	}
 	return answers
-}
-
-func (w *world) topics() map[string]func(context.Context, []byte) ([]byte, error) {
-	topics := w.Topics()
-	maps.Copy(topics, w.admin.Topics())
-	return topics
 }
 
 // Overview implements ops.Peers.
@@ -336,5 +331,11 @@ func (m members) SetVoting(ctx context.Context, id string, vote bool) error {
 	if err := failure(ctx); err != nil {
 		return err
 	}
-	return m.w.admin.RecordVoting(ctx, peer.AnyTerm, id, vote)
+	return m.w.Ops.RecordVoting(ctx, peer.AnyTerm, id, vote)
+}
+
+// with returns the configuration with the world's features.
+func (w *world) with(c Config) Config {
+	c.Auth, c.Store, c.Protect, c.Ops = w.Core.Service, w.Store, w.Protect.Service, w.Ops.Service
+	return c
 }

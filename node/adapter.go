@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"jeton/auth"
 	"jeton/cluster"
 	"jeton/cluster/clocks"
 	"jeton/cluster/peer"
@@ -19,17 +20,18 @@ import (
 	"jeton/model/clustersettings"
 	"jeton/model/token"
 	"jeton/ops"
-	"jeton/security"
+	"jeton/protect"
 )
 
-// adapter connects security and admin with cluster: each sees the other through its own
+// adapter connects auth and ops with cluster: each sees the other through its own
 // interfaces, and all use the types of cluster/peer. Until the cluster is open, calls return
-// security.ErrNoLeader.
+// auth.ErrNoLeader.
 type adapter struct {
 	self        peer.Node
 	state       *fsm.Machine
-	security    *security.Service // set before the cluster is opened, as is admin
-	admin       *ops.Service
+	core        *auth.Core // set before the cluster is opened, as are protect and ops
+	protect     *protect.Local
+	ops         *ops.Local
 	certs       *certificates
 	clock       *clocks.Clock
 	diskSpace   func() capacity.DiskReading
@@ -47,18 +49,18 @@ type adapter struct {
 }
 
 var (
-	_ security.Log     = (*adapter)(nil)
+	_ auth.Log         = (*adapter)(nil)
 	_ ops.Peers        = (*adapter)(nil)
 	_ cluster.Machine  = (*fsm.Machine)(nil)
 	_ cluster.Registry = registry{}
 )
 
-// Commit implements security.Log.
+// Commit implements auth.Log.
 func (a *adapter) Commit(ctx context.Context, term uint64, entry []byte) error {
 	return a.whenOpen(ctx, func(c *cluster.Cluster) error { return c.Commit(ctx, term, entry) })
 }
 
-// Revoke implements security.Log.
+// Revoke implements auth.Log.
 func (a *adapter) Revoke(ctx context.Context, term uint64, entry []byte) (confirmation peer.Confirmation, err error) {
 	err = a.whenOpen(ctx, func(c *cluster.Cluster) (err error) {
 		confirmation, err = c.Revoke(ctx, term, entry)
@@ -67,9 +69,9 @@ func (a *adapter) Revoke(ctx context.Context, term uint64, entry []byte) (confir
 	return confirmation, err
 }
 
-var _ security.BatchLog = (*adapter)(nil)
+var _ auth.BatchLog = (*adapter)(nil)
 
-// RevokeAll implements security.BatchLog.
+// RevokeAll implements auth.BatchLog.
 func (a *adapter) RevokeAll(ctx context.Context, entries [][]byte) (confirmation peer.Confirmation, err error) {
 	err = a.whenOpen(ctx, func(c *cluster.Cluster) (err error) {
 		confirmation, err = c.RevokeAll(ctx, entries)
@@ -78,7 +80,7 @@ func (a *adapter) RevokeAll(ctx context.Context, entries [][]byte) (confirmation
 	return confirmation, err
 }
 
-// ReadIndex implements security.Log.
+// ReadIndex implements auth.Log.
 func (a *adapter) ReadIndex(ctx context.Context) (index uint64, err error) {
 	err = a.whenOpen(ctx, func(c *cluster.Cluster) (err error) {
 		index, err = c.ReadIndex(ctx)
@@ -87,7 +89,7 @@ func (a *adapter) ReadIndex(ctx context.Context) (index uint64, err error) {
 	return index, err
 }
 
-// Permit implements security.Log.
+// Permit implements auth.Log.
 func (a *adapter) Permit() peer.ReadPermit {
 	if c := a.cluster.Load(); c != nil && a.clock.WhyBehind() == "" {
 		return c.Permit()
@@ -104,7 +106,7 @@ func (a *adapter) Remove(ctx context.Context, id string) error {
 func (a *adapter) Leave(ctx context.Context) error {
 	a.leaving.Store(true) // before this node can learn of its removal
 	err := a.Remove(ctx, a.self.ID)
-	if err != nil && !errors.Is(err, security.ErrOutcomeUnknown) {
+	if err != nil && !errors.Is(err, auth.ErrOutcomeUnknown) {
 		a.leaving.Store(false)
 	}
 	return err
@@ -145,7 +147,7 @@ func (a *adapter) whenOpen(ctx context.Context, f func(*cluster.Cluster) error) 
 		}
 	}
 	if why := a.clock.WhyBehind(); why != "" {
-		return &security.NotReadyError{Reason: why + "; nothing was changed; use another node"}
+		return &auth.NotReadyError{Reason: why + "; nothing was changed; use another node"}
 	}
 	return a.do(f)
 }
@@ -154,16 +156,16 @@ func (a *adapter) do(f func(*cluster.Cluster) error) error {
 	c := a.cluster.Load()
 	if c == nil {
 		if why := a.waiting.Load(); why != nil {
-			return &security.NotReadyError{Reason: *why}
+			return &auth.NotReadyError{Reason: *why}
 		}
-		return security.ErrNoLeader
+		return auth.ErrNoLeader
 	}
 	if stalled := c.DiskStalled(); stalled > 0 {
 		reason := fmt.Sprintf("the disk of this node has completed no write for %s; nothing was changed; use another node", stalled.Round(time.Second))
 		if disk := a.diskSpace(); disk.Warning(a.self.Name).Exists() {
 			reason += "; " + disk.Name() + " is probably full: see docs/operate/disk.md#a-full-disk"
 		}
-		return &security.NotReadyError{Reason: reason}
+		return &auth.NotReadyError{Reason: reason}
 	}
 	return f(c)
 }
@@ -267,12 +269,12 @@ func withCaller(ctx context.Context) context.Context {
 	if !ok {
 		return ctx
 	}
-	return security.WithRequest(ctx, &security.Request{Member: caller.ID, Address: caller.Address})
+	return auth.WithRequest(ctx, &auth.Request{Member: caller.ID, Address: caller.Address})
 }
 
 // proposing records an entry that another member forwarded to this one in the audit log.
 func (a *adapter) proposing(ctx context.Context, entry []byte) (end func(error)) {
-	return a.security.AuditProposal(withCaller(ctx), entry)
+	return a.core.AuditProposal(withCaller(ctx), entry)
 }
 
 // registry is the adapter as the cluster sees it.
@@ -296,26 +298,26 @@ func (r registry) RemovedNodes() []string { return r.state.Current().RemovedMemb
 
 // CheckToken implements cluster.Registry.
 func (r registry) CheckToken(ctx context.Context, req peer.JoinRequest) error {
-	return r.admin.CheckJoinToken(withCaller(ctx), req.TokenID, token.SecretFrom(req.Secret), req.Node)
+	return r.ops.CheckJoinToken(withCaller(ctx), req.TokenID, token.SecretFrom(req.Secret), req.Node)
 }
 
 // Admit implements cluster.Registry.
 func (r registry) Admit(ctx context.Context, req peer.JoinRequest, inCluster func(string) bool) error {
-	return r.admin.AdmitNode(withCaller(ctx), req.TokenID, token.SecretFrom(req.Secret), req.Node, inCluster)
+	return r.ops.AdmitNode(withCaller(ctx), req.TokenID, token.SecretFrom(req.Secret), req.Node, inCluster)
 }
 
 // AdmitSeeded implements cluster.Registry.
 func (r registry) AdmitSeeded(ctx context.Context, n peer.Node, inCluster func(string) bool) error {
-	return seededError(r.admin.AdmitSeededNode(withCaller(ctx), n, inCluster))
+	return seededError(r.ops.AdmitSeededNode(withCaller(ctx), n, inCluster))
 }
 
 // Admissible implements cluster.Registry.
 func (r registry) Admissible(ctx context.Context, n peer.Node) error {
-	return seededError(r.admin.CheckSeededNode(ctx, n))
+	return seededError(r.ops.CheckSeededNode(ctx, n))
 }
 
 func seededError(err error) error {
-	if errors.Is(err, security.ErrUpgradeFirst) {
+	if errors.Is(err, auth.ErrUpgradeFirst) {
 		return &peer.NotYet{Reason: err.Error()}
 	}
 	return err
@@ -323,12 +325,12 @@ func seededError(err error) error {
 
 // Update implements cluster.Registry.
 func (r registry) Update(ctx context.Context, n peer.Node) error {
-	return r.admin.UpdateNode(withCaller(ctx), n)
+	return r.ops.UpdateNode(withCaller(ctx), n)
 }
 
 // Retire implements cluster.Registry.
 func (r registry) Retire(ctx context.Context, term uint64, id string) error {
-	return r.admin.RetireNode(withCaller(ctx), term, id)
+	return r.ops.RetireNode(withCaller(ctx), term, id)
 }
 
 // Replica implements cluster.Registry.
@@ -336,8 +338,8 @@ func (r registry) Replica(id string) bool { return r.state.Current().Replica(id)
 
 // SetVoting implements cluster.Registry.
 func (r registry) SetVoting(ctx context.Context, term uint64, id string, vote bool) error {
-	err := r.admin.RecordVoting(withCaller(ctx), term, id, vote)
-	if errors.Is(err, security.ErrUpgradeFirst) {
+	err := r.ops.RecordVoting(withCaller(ctx), term, id, vote)
+	if errors.Is(err, auth.ErrUpgradeFirst) {
 		return &peer.Refusal{Reason: err.Error()} // a retry would not help
 	}
 	return err
@@ -375,12 +377,12 @@ func (r registry) Level() int { return r.state.Current().Level() }
 
 // Raise implements cluster.Registry.
 func (r registry) Raise(ctx context.Context, level int, members []string) error {
-	return r.admin.RaiseLevel(ctx, level, members)
+	return r.ops.RaiseLevel(ctx, level, members)
 }
 
 // Settle implements cluster.Registry.
 func (r registry) Settle(ctx context.Context, version uint64) error {
-	return r.admin.SettleSettings(ctx, version)
+	return r.ops.SettleSettings(ctx, version)
 }
 
 // Sign implements cluster.Registry.

@@ -175,12 +175,12 @@ func (n *Node) recordFailedAuditSync() {
 	}
 }
 
-// Wants implements security.Auditor.
+// Wants implements auth.Auditor.
 func (l auditLog) Wants(k audit.Kind) bool {
 	return slices.ContainsFunc(l, func(f auditFile) bool { return f.Wants(k) })
 }
 
-// Record implements security.Auditor.
+// Record implements auth.Auditor.
 func (l auditLog) Record(e audit.Event) {
 	l[l.fileOf(e)].Record(e)
 	if copies := l[denialsFile]; copies.Wants(e.Kind) {
@@ -208,7 +208,7 @@ func (l auditLog) fileOf(e audit.Event) int {
 	return overflowFile
 }
 
-// Latest implements security.Auditor.
+// Latest implements auth.Auditor.
 func (l auditLog) Latest() (all []audit.Entry, err error) {
 	for _, f := range l[:denialsFile] {
 		entries, fileErr := f.Latest()

@@ -17,7 +17,7 @@ type searchableLog struct {
 	crashes *crashRecord
 }
 
-// Search implements security.AuditSearcher.
+// Search implements ops.AuditSearcher.
 func (l searchableLog) Search(ctx context.Context, q audit.Query) (audit.Found, error) {
 	found, err := l.searchFiles(ctx, q)
 	for _, gap := range *l.crashes.published.Load() {

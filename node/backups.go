@@ -143,7 +143,7 @@ func (b *backups) write(ctx context.Context, s settings.Settings) (path string, 
 	if err != nil {
 		return "", 0, err
 	}
-	made, err := b.n.admin.SaveLocalBackup(ctx, passphrase)
+	made, err := b.n.ops.SaveLocalBackup(ctx, passphrase)
 	if err != nil {
 		return "", 0, err
 	}

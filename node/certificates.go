@@ -345,7 +345,7 @@ func (n *Node) advanceCA(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, upkeepTime)
 	defer cancel()
-	if err := n.admin.AdvanceCARotation(ctx); err != nil {
+	if err := n.ops.AdvanceCARotation(ctx); err != nil {
 		n.log.Debug("cannot advance the rotation of the cluster's CA; trying again", "error", err)
 	}
 }

@@ -26,7 +26,8 @@ func (n *Node) hasConsole() bool {
 
 func (n *Node) consoleConfig() console.Config {
 	return console.Config{
-		Security: n.security, Admin: n.admin, Rates: &n.rates, URL: n.url, Logger: n.log, Now: n.clock.Now, Provider: n.provider,
+		Auth: n.core.Service, Store: n.store, Protect: n.protect.Service, Ops: n.ops.Service,
+		Rates: &n.rates, URL: n.url, Logger: n.log, Now: n.clock.Now, Provider: n.provider,
 		ClusterName: func() string { return n.state.Current().ClusterName() },
 		ClusterCA:   n.opts.Settings.HTTPTLS() && n.opts.Settings.HTTPSSLCertificate == "",
 	}

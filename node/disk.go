@@ -30,7 +30,7 @@ func (n *Node) diskSpace() capacity.DiskReading {
 	return capacity.DiskReading{}
 }
 
-// snapshotOverdue is security.Config.SnapshotOverdue.
+// snapshotOverdue is auth.Config.SnapshotOverdue.
 func (a *adapter) snapshotOverdue() bool {
 	c := a.cluster.Load()
 	return c != nil && c.SnapshotOverdue()

@@ -3,25 +3,25 @@ package node
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
+	"jeton/auth"
 	"jeton/auth/jwt"
-	"jeton/security"
 )
 
 // keepKeys fetches the keys of issuers while this node leads.
 func (n *Node) keepKeys() {
 	fetcher := jwt.NewKeyFetcher(n.opts.ConfigDir)
 	fetcher.Dial, fetcher.Lookup = n.opts.Machine.DialContext, n.opts.Machine.LookupNetIP
-	n.security.KeepKeys(n.ctx, security.KeySource{Fetch: fetcher.Fetch, Leads: n.Leads, Log: n.log})
+	n.core.KeepKeys(n.ctx, jwt.KeySource{Fetch: fetcher.Fetch, Leads: n.Leads, Log: n.log})
 }
 
 // keyCollector has the metrics of the issuers whose keys are fetched. They come from the
 // replicated state, so every node reports them.
 type keyCollector struct {
-	read                       func() []security.KeyMetrics
+	read                       func() []auth.KeyMetrics
 	keys, fetched, fetchFailed *prometheus.Desc
 }
 
-func newKeyCollector(read func() []security.KeyMetrics) *keyCollector {
+func newKeyCollector(read func() []auth.KeyMetrics) *keyCollector {
 	byIssuer := []string{"issuer"}
 	return &keyCollector{
 		read:        read,

@@ -14,8 +14,8 @@ import (
 	"jeton/cluster/formation"
 	"jeton/cluster/peer"
 	"jeton/internal/integrity"
-	"jeton/internal/system/errno"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 )
 
 const (
@@ -80,7 +80,7 @@ func (n *Node) requestJoin(ctx context.Context, t peer.JoinToken, self peer.Node
 			return joined, fmt.Errorf("the cluster refused this node: %w", err)
 		}
 		n.log.Warn("cannot join the cluster yet; trying again", "in", wait.String(), "error", err)
-		if wait == joinRetryMin && errors.Is(err, errno.ECONNREFUSED) && onlyForThisMachine(t) {
+		if wait == joinRetryMin && errors.Is(err, machine.ECONNREFUSED) && onlyForThisMachine(t) {
 			n.log.Warn("the join token works only on the cluster's own machine; to join from a different machine, " +
 				"start the cluster's nodes with an address such as -E network.host=_site_, and create another token")
 		}
@@ -208,7 +208,7 @@ func (n *Node) form(ctx context.Context, peers net.Listener) error {
 		Waiting:  func(why string) { n.adapter.waiting.Store(&why) },
 		Logger:   n.log,
 
-		WrongSecret:  n.security.AuditWrongSecret,
+		WrongSecret:  n.core.AuditWrongSecret,
 		MayBootstrap: n.mayBootstrap,
 	})
 	switch {

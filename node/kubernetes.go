@@ -73,7 +73,7 @@ func (p *pod) shedClients() {
 		ctx, cancel := context.WithTimeout(ctx, podTick)
 		defer cancel()
 		before := failed // one failure may be an election
-		failed = p.n.security.Ready(ctx) != nil
+		failed = p.n.core.Service.Ready(ctx) != nil
 		p.n.client.Shed(before && failed)
 	})
 }
@@ -147,7 +147,7 @@ func (p *pod) removeSurplus(ctx context.Context) error {
 		}
 		if isSurplusPod(m.Name, p.set, replicas) {
 			p.n.log.Info("removing "+m.Name+" from the cluster, because its StatefulSet was scaled down", "id", m.ID, "replicas", replicas)
-			return p.n.admin.LocalRemoveNode(ctx, m.Node)
+			return p.n.ops.LocalRemoveNode(ctx, m.Node)
 		}
 	}
 	return nil
@@ -204,7 +204,7 @@ func (p *pod) votersToProtect(ctx context.Context) []podVoter {
 		deadlines[m.Name] = deadline
 	}
 	// The members are asked last, so that the answers are fresh when the node stops.
-	members := slices.DeleteFunc(p.n.admin.LocalNodes(ctx), func(m ops.Node) bool { return !m.Voter })
+	members := slices.DeleteFunc(p.n.ops.LocalNodes(ctx), func(m ops.Node) bool { return !m.Voter })
 	voters := make([]podVoter, len(members))
 	for i, m := range members {
 		healthy := m.State == ops.StateOK || m.State == ops.StateLeader

@@ -9,7 +9,7 @@ import (
 )
 
 // callCollector has the calls of services that this node has decided, and those that its guards have reported.
-// Package security bounds the services of each budget.
+// Package protect bounds the services of each budget.
 type callCollector struct {
 	totals iter.Seq[service.Calls]
 	desc   *prometheus.Desc

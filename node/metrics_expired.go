@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"jeton/fsm"
-	"jeton/security"
+	"jeton/store/tokens"
 )
 
 var expiredInUse = prometheus.NewDesc("jeton_service_token_expired_in_use",
@@ -28,19 +28,19 @@ func (c expiredCollector) Collect(out chan<- prometheus.Metric) {
 }
 
 // findUnrenewed reads every token, so the upkeep calls it and a scrape does not.
-func findUnrenewed(state *fsm.State, now time.Time) (tokens []fsm.TokenKey) {
+func findUnrenewed(state *fsm.State, now time.Time) (unrenewed []fsm.TokenKey) {
 	series := namespaceSeries{}
 	for t := range state.AllServiceTokens() {
-		if security.ExpiredUnrenewed(state, &t, now) && series.admit(t.Account) {
-			tokens = append(tokens, fsm.TokenKey{Account: t.Account, Name: t.Name})
+		if tokens.ExpiredUnrenewed(state, &t, now) && series.admit(t.Account) {
+			unrenewed = append(unrenewed, fsm.TokenKey{Account: t.Account, Name: t.Name})
 		}
 	}
-	return tokens
+	return unrenewed
 }
 
 // expiredInUse joins the tokens that this node has refused with those that the last upkeep has found.
 func (n *Node) expiredInUse() []fsm.TokenKey {
-	tokens := n.security.ExpiredTokensInUse()
+	tokens := n.core.ExpiredTokensInUse()
 	if unrenewed := n.adapter.unrenewed.Load(); unrenewed != nil {
 		tokens = append(tokens, *unrenewed...)
 	}

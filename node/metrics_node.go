@@ -72,8 +72,8 @@ func (r reading) guardLeases() (n float64) {
 func (a *adapter) reading() reading {
 	state := a.state.Current()
 	r := reading{index: state.Index(), settings: clustersettings.AuthOf(state), level: state.Level()}
-	r.shedSource, r.shedNode = a.security.Verifier().Sheds()
-	r.guards = a.security.Lender().Status()
+	r.shedSource, r.shedNode = a.core.Verifier.Sheds()
+	r.guards = a.protect.Lender().Status()
 	if counted := a.expiring.Load(); counted != nil {
 		r.expiring = *counted
 	}
@@ -114,7 +114,7 @@ func (n *Node) stats() ops.NodeStats {
 	s := machineStats(n.opts.Version)
 	s.AuditEnabled = new(n.audit != nil)
 	if n.provider != nil {
-		s.Provider = n.provider.Status(n.security.OAuthIssuer())
+		s.Provider = n.provider.Status(n.store.OAuth.OAuthIssuer())
 	}
 	if c := n.adapter.cluster.Load(); c != nil {
 		s.LeaseMillis = c.Stats().Lease.Milliseconds()

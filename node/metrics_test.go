@@ -16,10 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"go.yaml.in/yaml/v3"
-
-	"github.com/prometheus/client_golang/prometheus"
 
 	"jeton/auth/audit"
 	"jeton/cluster"
@@ -246,22 +245,22 @@ func everythingMeasured(t *testing.T) measurable {
 	t.Helper()
 	n := realNode(t)
 	// The issuer lacks the consent for its address, so the node connects to nothing.
-	if _, _, err := n.security.AsNode().Propose(t.Context(), &fsm.PutIssuer{Issuer: fsm.Issuer{Name: "ci", ID: "1", URL: "https://127.0.0.1"}}); err != nil {
+	if _, _, err := n.core.AsNode().Propose(t.Context(), &fsm.PutIssuer{Issuer: fsm.Issuer{Name: "ci", ID: "1", URL: "https://127.0.0.1"}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := n.security.AsNode().Propose(t.Context(), &fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop/api"}}); err != nil {
+	if _, _, err := n.core.AsNode().Propose(t.Context(), &fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop/api"}}); err != nil {
 		t.Fatal(err)
 	}
 	now := time.Now().UnixMilli()
 	lost := &fsm.OutageGuard{Key: "shop/api/1", Service: "shop/api", Node: "gone", Outage: time.Hour.Milliseconds(), Vanished: now}
-	if _, _, err := n.security.AsNode().Propose(t.Context(), &fsm.NoteOutages{Node: fsm.OutageNode{ID: "gone", Horizon: now}, Guard: lost}); err != nil {
+	if _, _, err := n.core.AsNode().Propose(t.Context(), &fsm.NoteOutages{Node: fsm.OutageNode{ID: "gone", Horizon: now}, Guard: lost}); err != nil {
 		t.Fatal(err)
 	}
 	service, marker := fsm.Record{Kind: fsm.ServiceKind, Name: "shop/api", Fields: fsm.Fields{JSON: []byte("{}")}}, fsm.GuardedService{Service: "shop/api"}
 	absent := marker
 	absent.Lost = true
 	for _, c := range []fsm.Command{&fsm.PutRecord{Record: service}, &fsm.MarkGuarded{Put: []fsm.GuardedService{marker, absent}}} {
-		if _, _, err := n.security.AsNode().Propose(t.Context(), c); err != nil {
+		if _, _, err := n.core.AsNode().Propose(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -281,7 +280,7 @@ func everythingMeasured(t *testing.T) measurable {
 		return r
 	}))
 	n.adapter.holders.Store(&[]prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/api/host1", "192.0.2.1:50001", "192.0.2.2:50002")})
-	testkit.Eventually(t, "the leader's report, on which some metrics depend", func() bool { return n.admin.Resilience().Known })
+	testkit.Eventually(t, "the leader's report, on which some metrics depend", func() bool { return n.ops.Resilience().Known })
 	testkit.Eventually(t, "the first measurement of the disk, which a start does not wait for", func() bool { return n.diskSpace().Known() })
 	families, err := m.registry.Gather()
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/model/account"
 	"jeton/ops/finding"
-	"jeton/security"
+	"jeton/store/tokens"
 )
 
 // inUseFor is how long a token counts as in use after its last use. It covers a monthly job.
@@ -49,7 +49,7 @@ func countExpiring(state *fsm.State, now time.Time) (n expiringTokens) {
 				n.rotationDue++
 			}
 		}
-		if security.OldValueInUse(&t, now) {
+		if tokens.OldValueInUse(&t, now) {
 			count(t.Account, t.Previous.Until, &n.oldValues.day, &n.oldValues.week, &n.oldValues.month)
 		}
 	}

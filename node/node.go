@@ -2,8 +2,9 @@
 // has come (new, bootstrapping, joining, member, removed), and starts and stops the parts
 // in the right order.
 //
-// It connects cluster and fsm to the interfaces that security and cluster
-// define. It has no rules of its own about tokens, privileges or the wire format.
+// It connects cluster and fsm to the interfaces that auth, ops and cluster
+// define, and protect to those of the store.
+// It has no rules of its own about tokens, privileges or the wire format.
 package node
 
 import (
@@ -11,14 +12,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"jeton/auth"
 	"jeton/auth/files"
 	"jeton/auth/oidc"
 	"jeton/client/dnscache"
@@ -27,18 +26,17 @@ import (
 	"jeton/cluster/peer"
 	"jeton/console"
 	"jeton/fsm"
-	"jeton/httpapi"
 	"jeton/internal/capacity"
 	"jeton/internal/integrity"
 	"jeton/internal/overload"
-	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
-	"jeton/model/token"
 	"jeton/node/internal/clientport"
 	"jeton/node/settings"
 	"jeton/ops"
 	"jeton/ops/comparison"
-	"jeton/security"
+	"jeton/protect"
+	"jeton/store"
+	"jeton/store/purge"
 )
 
 // FeatureLevel is the highest feature level that this release supports.
@@ -95,8 +93,11 @@ type Node struct {
 	users    *files.UserStore
 	roles    *files.RoleStore
 	adapter  *adapter
-	security *security.Service
-	admin    *ops.Service
+	core     *auth.Core
+	store    *store.Store
+	purge    *purge.Job
+	protect  *protect.Local
+	ops      *ops.Local
 	cluster  *cluster.Cluster
 	client   *clientport.Port // nil until it listens
 	url      string           // for clients
@@ -133,277 +134,6 @@ type Node struct {
 	done chan struct{} // closed when this run stops by itself
 	once sync.Once
 	err  error // set before done is closed
-}
-
-func (n *Node) start(ctx context.Context) error {
-	s := n.opts.Settings
-	err := n.readDirectory()
-	if err != nil {
-		return err
-	}
-	n.openMemory()
-	if err := n.runGate(); err != nil {
-		return err
-	}
-	if n.pod, err = n.openPod(); err != nil {
-		return err
-	}
-	how, err := n.startup()
-	if err != nil {
-		return err
-	}
-	n.logStart(how.plan)
-	n.logIgnored()
-	n.warnOfDamagedCaches()
-	n.dns = n.openDNS()
-	if n.secret, err = n.joinSecret(); err != nil {
-		return err
-	}
-	if err := n.checkBackups(); err != nil {
-		return err
-	}
-	// Create the directory here so that the server owns it: tools that edit files in
-	// it may run as another user. An existing one may be read-only.
-	if err := localfile.MkdirAll(n.opts.ConfigDir); err != nil {
-		n.log.Debug("cannot create the config directory", "error", err)
-	}
-	n.files = files.OpenTokens(n.opts.Machine, filepath.Join(n.opts.ConfigDir, "service_tokens"), n.log)
-	n.users = files.OpenUsers(n.opts.Machine, n.opts.ConfigDir, s.PathData, n.log)
-	n.roles = files.OpenRoles(n.opts.Machine, filepath.Join(n.opts.ConfigDir, "roles.yml"), n.log)
-	// Bind both ports before publishing any address: with port 0 only the listener
-	// knows the port.
-	peers, err := n.listenForPeers()
-	if err != nil {
-		return err
-	}
-	clients, err := n.listenForClients()
-	if err != nil {
-		return errors.Join(err, peers.Close())
-	}
-	published := publishAddress(s.HTTPPublish(), s.HTTPPublishPort, clients)
-	n.client, n.url = clientport.New(n.opts.Machine, s, clients), "http://"+published
-	if s.HTTPTLS() {
-		n.url = "https://" + published
-	}
-	if n.opts.Now == nil {
-		n.opts.Now = time.Now
-	}
-	if n.certs == nil {
-		n.certs = &certificates{id: n.id, hosts: hostsOf(n.opts.Settings), state: n.state, log: n.log}
-	}
-	id := n.id.ID
-	if n.repair != nil {
-		id = n.repair.ID
-	}
-	n.adapter = &adapter{
-		state: n.state,
-		certs: n.certs,
-		self: peer.Node{
-			ID:               id,
-			Name:             s.NodeName,
-			TransportAddress: publishAddress(s.TransportPublish(), s.TransportPublishPort, peers),
-			HTTPAddress:      published,
-		},
-		opened:    make(chan struct{}),
-		closing:   n.ctx.Done(),
-		diskSpace: n.diskSpace,
-	}
-	if n.repair != nil {
-		n.adapter.withdraw(damagedReason)
-	}
-	if n.supervisor.pausing() {
-		n.adapter.withdraw(restartingReason)
-		n.certs.current.Store(n.supervisor.restart.certificate)
-		n.certs.trusted.Store(n.supervisor.restart.trusted)
-	}
-	n.clock, n.comparer = n.openClock(), n.newComparer()
-	n.certs.now, n.adapter.clock = n.clock.Now, n.clock
-	n.log.Info("other nodes and clients connect to this node at its published addresses",
-		"transport", n.adapter.self.TransportAddress, "http", published, "not_published", settings.OtherAddresses(s.TransportPublish(), s.HTTPPublish()))
-	n.reserve = &capacity.DiskReserve{Node: s.NodeName, Dir: s.PathData, Machine: n.opts.Machine}
-	if err := n.startAudit(ctx, id); err != nil {
-		return errors.Join(err, peers.Close())
-	}
-	if err := n.openServices(); err != nil {
-		return errors.Join(err, peers.Close())
-	}
-	n.adapter.security, n.adapter.admin = n.security, n.admin
-	n.metrics = newMetrics(n.opts.Version, newNodeCollector(n.reading), newCertCollector(n.certReading),
-		newAuditCollector(n.auditStats), newKeyCollector(n.security.FetchedKeys), newBudgetCollector(n.security.LocalBudgets),
-		newOutageCollector(n.security.LocalOutages), expiredCollector(n.expiredInUse), n.rotationDueGauge(), unguardedCollector(n.state.Current),
-		newCallCollector(n.security.LocalCalls()), newLogStoreCollector(n.adapter.logStore), raftMetrics())
-	// Serve clients before joining, which may take long: /livez must answer, and
-	// file tokens work without a cluster.
-	handler := httpapi.New(httpapi.Config{
-		Security:         n.security,
-		Admin:            n.admin,
-		Logger:           n.log,
-		RequestTimeout:   s.RequestTimeout,
-		MaxContentLength: s.HTTPMaxContentLength,
-		TokenService:     s.TokenService(),
-		URL:              n.url,
-		Metrics:          n.metrics.expose,
-		Observe:          n.observe,
-		Console:          n.console(),
-		Login:            n.loginPages(),
-		Stopping:         n.client.Stopping,
-		Gate:             n.gate,
-	})
-	if err := n.client.Serve(handler, n.gate, n.certs.forClients, n.log); err != nil {
-		return errors.Join(err, peers.Close())
-	}
-	if err := n.runStartup(ctx, how, peers); err != nil {
-		return errors.Join(err, peers.Close())
-	}
-	n.dropRescue()
-	n.background.Go(func() { n.clock.Run(n.ctx) })
-	n.background.Go(n.keepCertificates)
-	n.background.Go(n.keepIntegrity)
-	n.background.Go(n.keepTokens)
-	n.background.Go(func() { n.security.KeepOutages(n.ctx) })
-	n.background.Go(func() { n.security.KeepFleet(n.ctx, n.Leads) })
-	n.background.Go(n.keepKeys)
-	n.background.Go(n.warnOfDifferences)
-	n.background.Go(n.watchDisk)
-	n.background.Go(n.watchMemory)
-	if n.provider != nil {
-		n.background.Go(func() { n.provider.Watch(n.ctx, n.log) })
-	}
-	if s.BackupInterval > 0 {
-		n.background.Go(n.backups.keep)
-	}
-	if n.pod != nil {
-		n.background.Go(n.pod.lead)
-		n.background.Go(n.pod.shedClients)
-	}
-	return nil
-}
-
-// openServices creates the services of this node.
-func (n *Node) openServices() error {
-	s := n.opts.Settings
-	hashing, err := token.ParseAlgorithm(s.PasswordHashing)
-	if err != nil {
-		return err
-	}
-	provider, ok := s.Provider()
-	if ok {
-		provider.Machine = n.opts.Machine
-		n.provider = oidc.New(provider)
-	}
-	var auditor security.Auditor
-	if n.audit != nil {
-		auditor = searchableLog{n.audit, n.crashes}
-	}
-	n.security, err = security.New(security.ServiceConfig{Config: security.Config{
-		Log:             n.adapter,
-		Peers:           n.adapter,
-		State:           n.state,
-		Files:           n.files,
-		FileUsers:       n.users,
-		FileRoles:       n.roles,
-		PasswordHashing: hashing,
-		Tokens:          security.TokenService{Enabled: s.TokenService(), Timeout: s.TokenTimeout, LoginLifetime: s.LoginLifetime},
-		RequireTLS:      s.ProductionWithoutTLS(),
-		AuthTimeout:     s.AuthTimeout,
-		Auditor:         auditor,
-		Now:             n.clock.Now,
-		Bounds:          n.clock,
-		Disk:            n.reserve,
-		SnapshotOverdue: n.adapter.snapshotOverdue,
-		Memory:          n.memory,
-		Logger:          n.log,
-	}, ServesTLS: s.HTTPTLS(), DefaultIssuer: n.opts.DefaultIssuer, Provider: provider.Described(), Lending: n.lending()})
-	if err != nil {
-		return err
-	}
-	n.admin = ops.New(ops.Config{
-		Security:        n.security,
-		Peers:           n.adapter,
-		State:           n.state,
-		PasswordHashing: hashing,
-		Stats:           n.stats,
-		Certificates:    n.certs.report,
-		NewCA:           newCA,
-		MaxLevel:        n.maxLevel(),
-		TempDir:         s.PathData,
-		Disk:            n.reserve,
-		Memory:          n.memory,
-		RequestTimeout:  s.RequestTimeout,
-		Now:             n.clock.Now,
-		Reached:         n.clock.Reached,
-		ConfirmTime:     n.clock.Confirm,
-		Report:          n.report,
-		Compare:         n.comparer.Compare,
-		VerifyFiles:     n.verifyFiles,
-		Logger:          n.log,
-	})
-	return nil
-}
-
-// open starts Raft. It takes ownership of the listener.
-func (n *Node) open(peers net.Listener, bootstrap bool) error {
-	dir := n.id.path(raftDir)
-	if err := localfile.MkdirPrivate(dir); err != nil {
-		return err
-	}
-	topics := map[string]cluster.Handler{clocks.Topic: n.clock.Answer, comparison.Topic: n.comparer.Answer}
-	for topic, h := range n.security.Topics() {
-		topics[topic] = h
-	}
-	for topic, h := range n.admin.Topics() {
-		topics[topic] = h
-	}
-	timing, pause, err := failpoints(n.opts.Timing)
-	if err != nil {
-		return err
-	}
-	n.cluster, err = cluster.Open(cluster.Config{
-		Self:        n.adapter.self,
-		Moved:       n.opts.Settings.Moved,
-		Dir:         dir,
-		Listener:    peers,
-		Dial:        n.dns.DialContext,
-		Lookup:      n.dns.LookupHost,
-		Clock:       n.leaseClock(),
-		Certificate: n.certs.certificate,
-		Roots:       n.certs.pool,
-		Bootstrap:   bootstrap,
-		Level:       n.maxLevel(),
-		Floor:       n.floorAhead(),
-		StoredLevel: n.storedLevel,
-		Secret:      n.secret,
-		Hosts:       n.opts.Settings.SeedHosts,
-		Cluster:     n.clusterName,
-		Others:      n.otherClusters,
-		Machine:     n.state,
-		Registry:    registry{n.adapter},
-		Topics:      topics,
-		Logger:      n.log,
-		Timing:      timing,
-		Proposing:   n.adapter.proposing,
-		WrongSecret: n.security.AuditWrongSecret,
-		Guards:      n.security.Lender(),
-		Pause:       pause,
-		Removed:     n.wasRemoved,
-		Fatal:       func(err error) { n.stopped(asLostData(err)) },
-		Repairs:     repairs{n.adapter},
-		Cured:       n.cured,
-		Installing:  n.comparer.Installing,
-		Disk:        n.reserve,
-
-		OtherCluster:     n.metOtherCluster,
-		Lateness:         func() time.Duration { return n.gate.Lateness().Recent },
-		MemoryLimit:      n.memory.Enforced,
-		SpareDescriptors: spareDescriptors,
-	})
-	if err != nil {
-		return err
-	}
-	n.recordLeases()
-	n.adapter.cluster.Store(n.cluster)
-	close(n.adapter.opened)
-	return nil
 }
 
 // wasRemoved is called when it is certain that this node was removed. close erases the
@@ -472,7 +202,7 @@ func (n *Node) Fingerprint() (index uint64, digest string) { return n.live().sta
 
 // Ready returns nil if the node is a member, has caught up and has just confirmed
 // that with a leader; otherwise the error says what is missing.
-func (n *Node) Ready(ctx context.Context) error { return n.live().security.CatchUp(ctx) }
+func (n *Node) Ready(ctx context.Context) error { return n.live().core.CatchUp(ctx) }
 
 // Cluster is the name and the UUID of the node's cluster as text for messages; "" while
 // the node does not know them.
@@ -502,12 +232,12 @@ func (n *Node) Voters() (voters, members int) {
 
 // Green reports whether the cluster's health is green, as this node sees it.
 func (n *Node) Green(ctx context.Context) bool {
-	return n.live().admin.LocalHealth(ctx).Status == "green"
+	return n.live().ops.LocalHealth(ctx).Status == "green"
 }
 
 // CreateJoinToken creates a token with which another node can join.
 func (n *Node) CreateJoinToken(ctx context.Context) (string, error) {
-	t, err := n.live().admin.CreateLocalJoinToken(ctx)
+	t, err := n.live().ops.CreateLocalJoinToken(ctx)
 	return t.Value, err
 }
 
@@ -538,7 +268,7 @@ func (n *Node) stop(ctx context.Context) error {
 	}
 	if n.cluster != nil {
 		// First, because the guards report their last uses as they leave.
-		_ = n.security.Lender().Close(ctx) // it only sets leasesReturned
+		_ = n.protect.Lender().Close(ctx) // it only sets leasesReturned
 		n.stopOutages(ctx)
 		n.recordUses(ctx, time.Second)
 		n.gatherCalls(ctx)
@@ -577,58 +307,4 @@ func (n *Node) close(ctx context.Context) error {
 		errs = append(errs, n.id.erase())
 	}
 	return errors.Join(errs...)
-}
-
-// listen binds a port; setting is the prefix of the settings that the error names.
-func (n *Node) listen(setting, address string) (net.Listener, error) {
-	l, err := n.opts.Machine.Listen(address)
-	if err != nil {
-		return nil, fmt.Errorf("cannot listen on %s: %w; set [%s.host] (or [network.host]) to an address of this machine and [%s.port] to a free port", address, err, setting, setting)
-	}
-	return l, nil
-}
-
-// publishAddress is the host:port to publish.
-func publishAddress(host string, port int, l net.Listener) string {
-	if port == 0 {
-		port = l.Addr().(*net.TCPAddr).Port
-	}
-	return net.JoinHostPort(host, strconv.Itoa(port))
-}
-
-// logHandler handles every log line. It adds the id of the request, and redacts
-// credentials: errors, names and headers may quote what a client has sent.
-type logHandler struct{ slog.Handler }
-
-func withRequestIDs(log *slog.Logger) *slog.Logger { return slog.New(logHandler{log.Handler()}) }
-
-// Handle implements slog.Handler.
-func (h logHandler) Handle(ctx context.Context, r slog.Record) error {
-	line := slog.NewRecord(r.Time, r.Level, token.Redact(r.Message), r.PC)
-	r.Attrs(func(a slog.Attr) bool {
-		line.AddAttrs(withoutCredentials(a))
-		return true
-	})
-	if id := security.RequestID(ctx); id != "" {
-		line.AddAttrs(slog.String("request_id", id))
-	}
-	return h.Handler.Handle(ctx, line)
-}
-
-func withoutCredentials(a slog.Attr) slog.Attr {
-	text := a.Value.Resolve().String()
-	if clean := token.Redact(text); clean != text {
-		return slog.String(a.Key, clean)
-	}
-	return a
-}
-
-// WithAttrs implements slog.Handler.
-func (h logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return logHandler{h.Handler.WithAttrs(attrs)}
-}
-
-// WithGroup implements slog.Handler.
-func (h logHandler) WithGroup(name string) slog.Handler {
-	return logHandler{h.Handler.WithGroup(name)}
 }

@@ -63,7 +63,7 @@ func (n *Node) warnOfDifferences() {
 	for _, warning := range codes.ExistingProblems(n.bootstrapLeftOn(), n.levelWarning()) {
 		n.log.Warn(warning.String())
 	}
-	for _, difference := range n.admin.LocalDifferences(n.ctx) {
+	for _, difference := range n.ops.LocalDifferences(n.ctx) {
 		n.log.Warn(difference)
 	}
 }

@@ -124,7 +124,7 @@ func (n *Node) dropRescue() {
 		return
 	}
 	n.background.Go(func() {
-		for n.security.CatchUp(n.ctx) != nil {
+		for n.core.CatchUp(n.ctx) != nil {
 			if !sleep.For(n.ctx, time.Second) {
 				return
 			}

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"os"
 
-	"jeton/internal/system/errno"
+	"jeton/internal/system/machine"
 )
 
 // spareFiles is how many more files a node must be able to open. A node at its limit often has one or two for a moment.
@@ -14,7 +14,7 @@ const spareFiles = 4
 func spareDescriptors() error {
 	for range spareFiles {
 		file, err := os.Open(os.DevNull)
-		if errors.Is(err, errno.EMFILE) || errors.Is(err, errno.ENFILE) {
+		if errors.Is(err, machine.EMFILE) || errors.Is(err, machine.ENFILE) {
 			return errors.Unwrap(err) // the path says nothing
 		}
 		if err == nil {

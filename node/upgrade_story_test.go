@@ -13,12 +13,12 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth"
 	"jeton/fsm"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
-	"jeton/security"
 )
 
 // levels are the feature levels of a cluster and of its nodes, by name, as a node reports them.
@@ -94,7 +94,7 @@ func TestAClusterUsesANewFeatureOnceEveryMemberSupportsIt(t *testing.T) {
 			t.Errorf("cluster at %d, nodes at %v; want %d, and node2 alone at that level", cluster, nodes, fsm.Level)
 		}
 		for _, n := range c.Nodes[:2] { // the leader's own word, by whatever way it is asked
-			if err := n.Commit(t.Context(), later(t)); !errors.Is(err, security.ErrUpgradeFirst) && !strings.Contains(fmt.Sprint(err), "upgrade") {
+			if err := n.Commit(t.Context(), later(t)); !errors.Is(err, auth.ErrUpgradeFirst) && !strings.Contains(fmt.Sprint(err), "upgrade") {
 				t.Errorf("a command that one of them does not know, at %s: %v", n.Name, err)
 			}
 		}

@@ -17,7 +17,7 @@ func (n *Node) keepTokens() {
 		select {
 		case <-tick.C:
 			n.upkeep(n.ctx)
-		case <-n.security.ManyUses():
+		case <-n.core.ManyUses():
 			n.recordUses(n.ctx, upkeepTime)
 		case <-n.ctx.Done():
 			return
@@ -35,13 +35,13 @@ func (n *Node) upkeep(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, upkeepTime)
 	defer cancel()
 	if n.Leads() {
-		if err := n.admin.DropAbandonedRestore(ctx); err != nil {
+		if err := n.ops.DropAbandonedRestore(ctx); err != nil {
 			n.log.Debug("cannot delete what a restore has left behind; trying again later", "error", err)
 		}
 	}
 	for more := n.Leads(); more && ctx.Err() == nil; {
 		var err error
-		if more, err = n.security.Purge(ctx); err != nil {
+		if more, err = n.purge.Purge(ctx); err != nil {
 			n.log.Debug("cannot purge expired records; trying again later", "error", err)
 			return
 		}
@@ -52,7 +52,7 @@ func (n *Node) upkeep(ctx context.Context) {
 func (n *Node) recordUses(ctx context.Context, within time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	if err := n.security.NoteUses(ctx); err != nil {
+	if err := n.core.NoteUses(ctx); err != nil {
 		n.log.Debug("cannot record the latest uses of tokens", "error", err)
 	}
 }
@@ -62,7 +62,7 @@ func (n *Node) recordUses(ctx context.Context, within time.Duration) {
 func (n *Node) recordCalls(ctx context.Context, within time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	if err := n.security.NoteCalls(ctx); err != nil {
+	if err := n.protect.NoteCalls(ctx); err != nil {
 		n.log.Debug("cannot record the latest calls of services", "error", err)
 	}
 }
@@ -72,7 +72,7 @@ func (n *Node) recordCalls(ctx context.Context, within time.Duration) {
 func (n *Node) gatherCalls(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	if missing := n.security.GatherCalls(ctx, ""); missing != nil {
+	if missing := n.protect.GatherCalls(ctx, ""); missing != nil {
 		n.log.Debug("some nodes did not record their latest calls of services", "nodes", missing)
 	}
 }
@@ -82,7 +82,7 @@ func (n *Node) gatherCalls(ctx context.Context) {
 func (n *Node) stopOutages(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	if err := n.security.StopOutages(ctx); err != nil {
+	if err := n.protect.StopOutages(ctx); err != nil {
 		n.log.Debug("cannot record that this node honours no outage time while it is down", "error", err)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth"
 	"jeton/model/token"
-	"jeton/security"
 )
 
 // The CA's key can sign certificates for nodes, so the audit log says whether a backup
@@ -51,7 +51,7 @@ func TestEveryOperationOnTheClusterIsAuditedWithItsUser(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := oneNode(t)
-	ctx := security.WithRequest(t.Context(), &security.Request{ID: "r1"})
+	ctx := auth.WithRequest(t.Context(), &auth.Request{ID: "r1"})
 	for _, c := range []struct {
 		change func() error
 		want   string

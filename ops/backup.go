@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"jeton/auth"
 	"jeton/auth/audit"
 	"jeton/cluster/peer"
 	"jeton/fsm"
@@ -14,17 +15,16 @@ import (
 	"jeton/model/account"
 	"jeton/model/token"
 	"jeton/ops/backup"
-	"jeton/security"
 )
 
 // SaveBackup returns a backup of a state that has every change which any node had
 // acknowledged before the call. Writing it does not block other requests. With a
 // passphrase it includes the CA's key, encrypted.
-func (s *Service) SaveBackup(ctx context.Context, who security.Identity, passphrase token.Secret) (io.WriterTo, error) {
-	if err := s.security.Authorize(ctx, who, account.ActionSaveBackup); err != nil {
+func (s *Service) SaveBackup(ctx context.Context, who auth.Identity, passphrase token.Secret) (io.WriterTo, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionSaveBackup); err != nil {
 		return nil, err
 	}
-	if err := s.security.CheckTLS("save backup"); err != nil {
+	if err := s.core.CheckTLS("save backup"); err != nil {
 		return nil, err
 	}
 	s.logger.Info("saving a backup", "by", who.Username)
@@ -54,12 +54,12 @@ func (b loggedBackup) WriteTo(w io.Writer) (int64, error) {
 }
 
 // SaveLocalBackup is SaveBackup for the program that runs this node in its own process.
-func (s *Service) SaveLocalBackup(ctx context.Context, passphrase token.Secret) (backup.Backup, error) {
-	return s.saveBackup(ctx, security.Identity{}, passphrase)
+func (s *Local) SaveLocalBackup(ctx context.Context, passphrase token.Secret) (backup.Backup, error) {
+	return s.saveBackup(ctx, auth.Identity{}, passphrase)
 }
 
-func (s *Service) saveBackup(ctx context.Context, who security.Identity, passphrase token.Secret) (backup.Backup, error) {
-	state, err := s.security.Fresh(ctx)
+func (s *Service) saveBackup(ctx context.Context, who auth.Identity, passphrase token.Secret) (backup.Backup, error) {
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return backup.Backup{}, err
 	}
@@ -77,7 +77,7 @@ func (s *Service) saveBackup(ctx context.Context, who security.Identity, passphr
 			return backup.Backup{}, backupError(err)
 		}
 	}
-	s.security.AuditChange(ctx, audit.Change{
+	s.core.AuditChange(ctx, audit.Change{
 		Name: "save_backup", Path: []string{"create", "backup"}, Outcome: audit.Success,
 		// With the CA's key one can sign certificates for nodes.
 		Fields: []audit.Field{{Name: "index", Value: b.State.Index()}, {Name: "ca_key", Value: b.Key != nil}},
@@ -97,7 +97,7 @@ func backupError(err error) error {
 		backup.ErrDamaged, backup.ErrNoBackup, backup.ErrEncrypted, backup.ErrVersion, backup.ErrPassphrase, backup.ErrShortPassphrase,
 	} {
 		if errors.Is(err, fault) {
-			return codes.Of(err).Wrap(&security.ArgumentError{Reason: err.Error()})
+			return codes.Of(err).Wrap(&auth.ArgumentError{Reason: err.Error()})
 		}
 	}
 	return err
@@ -108,7 +108,7 @@ const abandonedAfter = 15 * time.Minute
 
 // DropAbandonedRestore drops the staged backup of an abandoned restore. The leader calls
 // it.
-func (s *Service) DropAbandonedRestore(ctx context.Context) error {
+func (s *Local) DropAbandonedRestore(ctx context.Context) error {
 	staging, there := s.state.Current().Staging()
 	if !there || s.now().Sub(time.UnixMilli(staging.Now)).Abs() < abandonedAfter {
 		return nil

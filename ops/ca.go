@@ -13,10 +13,10 @@ import (
 	"slices"
 	"time"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/model/account"
-	"jeton/security"
 )
 
 // The cluster's CA is replaced without an interruption: first every node trusts the next
@@ -29,12 +29,12 @@ import (
 // rotation. With hold, every node learns to trust the next CA, and the rotation then
 // waits for a call without hold. RotateCA returns before the rotation has ended; see
 // CAStatus.
-func (s *Service) RotateCA(ctx context.Context, who security.Identity, hold bool) error {
-	perm, err := s.security.AuthorizeChange(ctx, who, account.ActionRotateCA)
+func (s *Service) RotateCA(ctx context.Context, who auth.Identity, hold bool) error {
+	perm, err := s.core.AuthorizeChange(ctx, who, account.ActionRotateCA)
 	if err != nil {
 		return err
 	}
-	state, err := s.security.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func (s *Service) RotateCA(ctx context.Context, who security.Identity, hold bool
 // beginCARotation starts replacing the cluster's CA with the given one. It returns before
 // the rotation has ended. It changes nothing if the rotation was already started or the
 // CA is the present one.
-func (s *Service) beginCARotation(ctx context.Context, perm security.Permission, ca fsm.CA, held bool) error {
+func (s *Service) beginCARotation(ctx context.Context, perm auth.Permission, ca fsm.CA, held bool) error {
 	fingerprint, err := checkCA(ca, s.now())
 	if err != nil {
 		return &NodeError{NodeInvalid, "the CA cannot take over: " + err.Error()}
@@ -77,7 +77,7 @@ func (s *Service) beginCARotation(ctx context.Context, perm security.Permission,
 	return fmt.Errorf("unexpected outcome %q", code)
 }
 
-func (s *Service) releaseCARotation(ctx context.Context, perm security.Permission, fingerprint string) error {
+func (s *Service) releaseCARotation(ctx context.Context, perm auth.Permission, fingerprint string) error {
 	code, _, err := perm.Propose(ctx, &fsm.ReleaseCARotation{Fingerprint: fingerprint})
 	if err == nil && code == fsm.OK {
 		s.logger.Info("continuing the rotation of the cluster's CA", "fingerprint", fingerprint)
@@ -87,7 +87,7 @@ func (s *Service) releaseCARotation(ctx context.Context, perm security.Permissio
 
 // AdvanceCARotation takes the next step of the rotation in progress if every server is
 // ready. The leader calls it periodically.
-func (s *Service) AdvanceCARotation(ctx context.Context) error {
+func (s *Local) AdvanceCARotation(ctx context.Context) error {
 	state := s.state.Current()
 	r := state.CARotation()
 	if !r.UnderWay() || r.Held {

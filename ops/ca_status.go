@@ -6,11 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/text/shell"
 	"jeton/model/account"
-	"jeton/security"
 )
 
 // CAStage is the stage of a rotation of the cluster's CA.
@@ -62,8 +62,8 @@ type NodeCA struct {
 }
 
 // CAStatus describes the cluster's own CA and asks every member for its certificates.
-func (s *Service) CAStatus(ctx context.Context, who security.Identity) (CAStatus, error) {
-	if err := s.security.Authorize(ctx, who, account.ActionGetCA); err != nil {
+func (s *Service) CAStatus(ctx context.Context, who auth.Identity) (CAStatus, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionGetCA); err != nil {
 		return CAStatus{}, err
 	}
 	state := s.state.Current()
@@ -86,7 +86,7 @@ func (s *Service) CAStatus(ctx context.Context, who security.Identity) (CAStatus
 // machine must follow a rotation even while its token is refused. It needs a recent round with the leader, because
 // the machine would drop a next CA that a partitioned node does not know.
 func (s *Service) CACertificates(ctx context.Context) (string, error) {
-	if err := s.security.Ready(ctx); err != nil {
+	if err := s.core.Service.Ready(ctx); err != nil {
 		return "", err
 	}
 	return s.state.Current().TrustedCAs(), nil
@@ -119,7 +119,7 @@ func stageOf(r fsm.CARotation) CAStage {
 // nodesForCA asks every server of the configuration for its certificates.
 func (s *Service) nodesForCA(ctx context.Context, r fsm.CARotation) []NodeCA {
 	var nodes []NodeCA
-	for _, a := range peer.AskAll[NodeCertificates](ctx, s.peers.Ask, security.AskTimeout, topicCertificates, nil) {
+	for _, a := range peer.AskAll[NodeCertificates](ctx, s.peers.Ask, auth.AskTimeout, topicCertificates, nil) {
 		n := NodeCA{ID: a.ID, Name: a.Name, NodeCertificates: a.Value, Answers: a.Err == nil}
 		if n.Waits = n.waits(r); !n.Answers && n.Waits != "" {
 			n.Waits += " (" + a.Err.Error() + ")"

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"jeton/auth"
 	"jeton/auth/audit"
 	"jeton/cluster/peer"
 	"jeton/model/account"
-	"jeton/security"
 )
 
 const topicConfirmTime = "confirm-time"
@@ -24,8 +24,8 @@ type TimeConfirmation struct {
 }
 
 // ConfirmTime ends the members' hold after a clock jump or downtime, if their time matches now.
-func (s *Service) ConfirmTime(ctx context.Context, who security.Identity, now time.Time) (TimeConfirmation, error) {
-	if err := s.security.Authorize(ctx, who, account.ActionConfirmTime); err != nil {
+func (s *Service) ConfirmTime(ctx context.Context, who auth.Identity, now time.Time) (TimeConfirmation, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionConfirmTime); err != nil {
 		return TimeConfirmation{}, err
 	}
 	request, err := json.Marshal(now)
@@ -52,6 +52,6 @@ func (s *Service) ConfirmTime(ctx context.Context, who security.Identity, now ti
 		}
 		change.Outcome = audit.Unknown // a member may have accepted without responding
 	}
-	s.security.AuditChange(ctx, change, who)
+	s.core.AuditChange(ctx, change, who)
 	return c, nil
 }

@@ -52,7 +52,7 @@ func (s nodeSettings) differences() (warnings []codes.Problem) {
 
 // LocalDifferences says which settings differ between the members that answer, although they must
 // agree. It is for the program that runs this node, which has no identity.
-func (s *Service) LocalDifferences(ctx context.Context) []string {
+func (s *Local) LocalDifferences(ctx context.Context) []string {
 	settings := nodeSettings{}
 	_, reports := s.reports(ctx)
 	for _, m := range s.peers.Members() {

@@ -2,7 +2,7 @@
 // and restores.
 //
 // [Service] has one method for each operation. The methods that callers request take the
-// caller's [security.Identity] first and authorize it with package security, which also
+// caller's [auth.Identity] first and authorize it with package security, which also
 // commits the changes and records them in the audit log. Those without a caller are for this
 // node and for the leader.
 package ops

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/internal/codes"
 	"jeton/model/account"
 	"jeton/model/clustersettings"
-	"jeton/security"
 )
 
 // Health is the state of the cluster as the answering node sees it.
@@ -119,15 +119,15 @@ func (s *Service) evaluate(nodes []Node) {
 // Health asks every member. The status is green if there is a leader, every member that
 // is meant to vote is a healthy voter, and no member is being removed or replaced; yellow
 // with a leader and a majority of the voters; else red.
-func (s *Service) Health(ctx context.Context, who security.Identity) (Health, error) {
-	if err := s.security.Authorize(ctx, who, account.ActionHealth); err != nil {
+func (s *Service) Health(ctx context.Context, who auth.Identity) (Health, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionHealth); err != nil {
 		return Health{}, err
 	}
-	return s.LocalHealth(ctx), nil
+	return s.nodes(ctx).Health, nil
 }
 
 // LocalHealth is Health for the program that runs the node, which needs no identity.
-func (s *Service) LocalHealth(ctx context.Context) Health { return s.nodes(ctx).Health }
+func (s *Local) LocalHealth(ctx context.Context) Health { return s.nodes(ctx).Health }
 
 // judge returns the cluster's health, and the problem of the cluster as a whole, if it has one.
 func (s *Service) judge(info NodesInfo) (h Health, ofCluster codes.Problem) {

@@ -11,12 +11,12 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"jeton/auth"
 	"jeton/cluster/clocks"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/model/account"
 	"jeton/model/token"
-	"jeton/security"
 )
 
 // Bootstrap is the initial content of a cluster.
@@ -30,15 +30,15 @@ type Bootstrap struct {
 
 // BootstrapCluster proposes the first command of a new cluster. If the cluster exists, it
 // changes nothing and returns false.
-func (s *Service) BootstrapCluster(ctx context.Context, f Bootstrap) (created bool, err error) {
-	hash, err := s.hashing.Hash(f.Password)
+func (s *Local) BootstrapCluster(ctx context.Context, f Bootstrap) (created bool, err error) {
+	hash, err := s.core.Hashing.Hash(f.Password)
 	if err != nil {
 		return false, err
 	}
 	code, _, err := s.asNode.Propose(ctx, &fsm.BootstrapCluster{
 		Cluster: fsm.Cluster{UUID: f.UUID, Name: f.Name},
 		CA:      f.CA,
-		User:    fsm.User{Name: security.ReservedUser, Password: fsm.Sensitive(hash.Text())},
+		User:    fsm.User{Name: auth.ReservedUser, Password: fsm.Sensitive(hash.Text())},
 		Member:  fsm.Member(f.Node),
 	})
 	if err != nil || code != fsm.OK {
@@ -66,22 +66,22 @@ const (
 )
 
 // CreateJoinToken creates a token that lets one node join; ttl 0 means 24 h.
-func (s *Service) CreateJoinToken(ctx context.Context, who security.Identity, ttl time.Duration) (JoinToken, error) {
-	perm, err := s.security.AuthorizeChange(ctx, who, account.ActionCreateJoinToken)
+func (s *Service) CreateJoinToken(ctx context.Context, who auth.Identity, ttl time.Duration) (JoinToken, error) {
+	perm, err := s.core.AuthorizeChange(ctx, who, account.ActionCreateJoinToken)
 	if err != nil {
 		return JoinToken{}, err
 	}
-	return s.createJoinToken(ctx, perm, security.JoinTokenOf(who), ttl)
+	return s.createJoinToken(ctx, perm, auth.JoinTokenOf(who), ttl)
 }
 
 // CreateLocalJoinToken is CreateJoinToken for the program that runs this node in its own
 // process, which needs no credentials.
-func (s *Service) CreateLocalJoinToken(ctx context.Context) (JoinToken, error) {
-	return s.createJoinToken(ctx, s.asNode, fsm.JoinToken{Creator: fsm.Creator{Principal: "_local", Realm: security.RealmLocal}}, 0)
+func (s *Local) CreateLocalJoinToken(ctx context.Context) (JoinToken, error) {
+	return s.createJoinToken(ctx, s.asNode, fsm.JoinToken{Creator: fsm.Creator{Principal: "_local", Realm: auth.RealmLocal}}, 0)
 }
 
 // createJoinToken completes and proposes a token that has its creator.
-func (s *Service) createJoinToken(ctx context.Context, perm security.Permission, t fsm.JoinToken, ttl time.Duration) (JoinToken, error) {
+func (s *Service) createJoinToken(ctx context.Context, perm auth.Permission, t fsm.JoinToken, ttl time.Duration) (JoinToken, error) {
 	if ttl == 0 {
 		ttl = defaultJoinTTL
 	}
@@ -103,7 +103,7 @@ func (s *Service) createJoinToken(ctx context.Context, perm security.Permission,
 
 // CheckJoinToken reports why AdmitNode would refuse the join token, and changes nothing. It
 // runs where AdmitNode does.
-func (s *Service) CheckJoinToken(ctx context.Context, tokenID string, secret token.Secret, m peer.Node) error {
+func (s *Local) CheckJoinToken(ctx context.Context, tokenID string, secret token.Secret, m peer.Node) error {
 	t, err := s.joinToken(s.state.Current(), tokenID, secret)
 	switch {
 	case err != nil:
@@ -121,7 +121,7 @@ func (s *Service) joinToken(state *fsm.State, tokenID string, secret token.Secre
 	if !ok || !token.VerifyText(t.Hash.Reveal(), secret) {
 		return nil, &NodeError{NodeDenied, "the join token is unknown or has expired; " + useNewToken}
 	}
-	if t.UsedBy == "" && !s.security.Directory().CreatorMayInvite(state, t) {
+	if t.UsedBy == "" && !s.core.Directory.CreatorMayInvite(state, t) {
 		return nil, &NodeError{NodeDenied, "the user who created the join token may no longer create one; " + useNewToken}
 	}
 	return t, nil
@@ -130,13 +130,13 @@ func (s *Service) joinToken(state *fsm.State, tokenID string, secret token.Secre
 // AdmitNode admits a node and marks the join token as used. It runs on a leader that is
 // ready, so its state has every token. inCluster reports whether Raft's configuration has
 // an id.
-func (s *Service) AdmitNode(ctx context.Context, tokenID string, secret token.Secret, m peer.Node, inCluster func(id string) bool) error {
+func (s *Local) AdmitNode(ctx context.Context, tokenID string, secret token.Secret, m peer.Node, inCluster func(id string) bool) error {
 	err := s.admit(ctx, tokenID, secret, m, inCluster)
 	s.auditRefusal(ctx, m, err)
 	return err
 }
 
-func (s *Service) admit(ctx context.Context, tokenID string, secret token.Secret, m peer.Node, inCluster func(id string) bool) error {
+func (s *Local) admit(ctx context.Context, tokenID string, secret token.Secret, m peer.Node, inCluster func(id string) bool) error {
 	state := s.state.Current()
 	t, err := s.joinToken(state, tokenID, secret)
 	if err != nil {
@@ -160,13 +160,13 @@ func (s *Service) admit(ctx context.Context, tokenID string, secret token.Secret
 // auditRefusal records that a node had no valid join token.
 func (s *Service) auditRefusal(ctx context.Context, m peer.Node, err error) {
 	if refused, ok := errors.AsType[*NodeError](err); ok && refused.Kind == NodeDenied {
-		s.security.AuditWrongJoinToken(ctx, m.Name)
+		s.core.AuditWrongJoinToken(ctx, m.Name)
 	}
 }
 
 // AdmitSeededNode admits a node that has proven to a member that it knows the join
 // secret. inCluster, and where it runs, are as for AdmitNode.
-func (s *Service) AdmitSeededNode(ctx context.Context, m peer.Node, inCluster func(id string) bool) error {
+func (s *Local) AdmitSeededNode(ctx context.Context, m peer.Node, inCluster func(id string) bool) error {
 	if err := s.CheckSeededNode(ctx, m); err != nil {
 		return err
 	}
@@ -180,7 +180,7 @@ func (s *Service) AdmitSeededNode(ctx context.Context, m peer.Node, inCluster fu
 
 // CheckSeededNode reports why AdmitSeededNode would refuse the node, except for its name,
 // and changes nothing.
-func (s *Service) CheckSeededNode(ctx context.Context, m peer.Node) error {
+func (s *Local) CheckSeededNode(ctx context.Context, m peer.Node) error {
 	state := s.state.Current()
 	if state.Cluster() == nil {
 		return peer.ErrNoLeader // the cluster is still being bootstrapped
@@ -194,10 +194,10 @@ func (s *Service) CheckSeededNode(ctx context.Context, m peer.Node) error {
 	if err := checkMember(m); err != nil {
 		return err
 	}
-	return s.security.CheckLevel(ctx, &fsm.AdmitSeededMember{Member: fsm.Member(m)})
+	return s.core.CheckLevel(ctx, &fsm.AdmitSeededMember{Member: fsm.Member(m)})
 }
 
-func (s *Service) proposeMember(ctx context.Context, c fsm.Command, m peer.Node) error {
+func (s *Local) proposeMember(ctx context.Context, c fsm.Command, m peer.Node) error {
 	code, _, err := s.asNode.Propose(ctx, c)
 	if err != nil {
 		return err

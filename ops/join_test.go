@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/testing/servicetest"
+	"jeton/internal/testing/clustertest"
 	"jeton/model/token"
-	"jeton/security"
 )
 
 // joinToken is what a new node presents.
@@ -62,11 +62,11 @@ func (n *node) mustAdmit(j joinToken, m peer.Node, inRaft ...string) {
 }
 
 // runningAs returns the identity of a user that runs as another one.
-func (n *node) runningAs(name string) security.Identity {
+func (n *node) runningAs(name string) auth.Identity {
 	n.world.T.Helper()
 	n.propose(&fsm.PutRole{Role: fsm.Role{Name: "runners", Descriptor: []byte(`{"run_as":["` + name + `"]}`)}})
 	n.user("runner", "runners")
-	who, err := n.security.Authenticate(n.world.T.Context(), basic("runner", "the password of runner"), name)
+	who, err := n.core.Service.Authenticate(n.world.T.Context(), basic("runner", "the password of runner"), name)
 	n.must(err)
 	return who
 }
@@ -138,13 +138,13 @@ func TestAJoinTokenEndsWithItsCreator(t *testing.T) {
 	remove := func(name string) func(n *node) {
 		return func(n *node) { n.propose(&fsm.DeleteUser{Name: name}) }
 	}
-	alice := func(n *node) security.Identity { return n.user("alice", "superuser") }
-	runner := func(n *node) security.Identity {
+	alice := func(n *node) auth.Identity { return n.user("alice", "superuser") }
+	runner := func(n *node) auth.Identity {
 		n.user("alice", "superuser")
 		return n.runningAs("alice")
 	}
 	for name, c := range map[string]struct {
-		maker  func(n *node) security.Identity
+		maker  func(n *node) auth.Identity
 		change func(n *node)
 	}{
 		"deleted":  {alice, remove("alice")},
@@ -297,7 +297,7 @@ func renamed(m peer.Node, name string) peer.Node {
 
 func TestAJoinTokenWithADroppedOutcomeIsUnknown(t *testing.T) {
 	n := oneNode(t)
-	n.world.ForgetNext(servicetest.AlreadyCommitted)
+	n.world.ForgetNext(clustertest.AlreadyCommitted)
 	if created, err := n.CreateJoinToken(t.Context(), n.operator, 0); !errors.Is(err, peer.ErrOutcomeUnknown) || created != (JoinToken{}) {
 		t.Errorf("%+v, %v", created, err)
 	}
@@ -331,7 +331,7 @@ func TestANewClusterHasTheBootstrapContent(t *testing.T) {
 	if m, ok := s.Member("id-0"); !ok || *m != fsm.Member(n.Member.Node) {
 		t.Errorf("the bootstrapping node is %+v", m)
 	}
-	n.login(security.ReservedUser, "the password of the new cluster")
+	n.login(auth.ReservedUser, "the password of the new cluster")
 }
 
 func TestASecondBootstrapChangesNothing(t *testing.T) {
@@ -339,8 +339,8 @@ func TestASecondBootstrapChangesNothing(t *testing.T) {
 	n := newWorld(t).node()
 	n.bootstrapWith(n.world.Secret("the password of the new cluster"))
 	n.bootstrapWith(n.world.Secret("another password"))
-	n.login(security.ReservedUser, "the password of the new cluster")
-	if _, err := n.security.Authenticate(t.Context(), basic(security.ReservedUser, "another password"), ""); err == nil {
+	n.login(auth.ReservedUser, "the password of the new cluster")
+	if _, err := n.core.Service.Authenticate(t.Context(), basic(auth.ReservedUser, "another password"), ""); err == nil {
 		t.Error("the second password is accepted")
 	}
 }

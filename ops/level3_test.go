@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/auth"
 	"jeton/fsm"
 	"jeton/model/account"
 	"jeton/ops/backup"
-	"jeton/security"
 )
 
 func TestTheSettingsOfTokensAreInForceOnEveryNodeUntilTheyAreReset(t *testing.T) {
@@ -27,13 +27,13 @@ func TestTheSettingsOfTokensAreInForceOnEveryNodeUntilTheyAreReset(t *testing.T)
 
 func TestOnlyAnAdministratorOfSecurityChangesTheSettingsOfTokens(t *testing.T) {
 	n := oneNode(t)
-	_, err := n.security.PutRole(t.Context(), n.operator, "manager", account.Descriptor{Cluster: []string{"manage"}})
+	_, err := n.store.Users.PutRole(t.Context(), n.operator, "manager", account.Descriptor{Cluster: []string{"manage"}})
 	n.must(err)
 	manager := n.user("max", "manager")
 	expect := func(allowed bool, changes ...string) {
 		t.Helper()
 		_, err := n.PutClusterSettings(t.Context(), manager, texts(changes...))
-		if _, denied := errors.AsType[*security.PermissionError](err); allowed && err != nil || !allowed && !denied {
+		if _, denied := errors.AsType[*auth.PermissionError](err); allowed && err != nil || !allowed && !denied {
 			t.Errorf("%q: %v, but allowed is %t", changes, err, allowed)
 		}
 	}

@@ -1,15 +1,13 @@
 package ops
 
-import (
-	"jeton/security"
-)
+import "jeton/auth"
 
 // LoginInfo returns the cluster's UUID. It takes no identity, because a command must recognize the cluster before it
 // sends its token.
 func (s *Service) LoginInfo() (clusterUUID string, err error) {
 	state := s.state.Current()
 	if state.Cluster() == nil {
-		return "", security.ErrNoLeader
+		return "", auth.ErrNoLeader
 	}
 	return state.Cluster().UUID, nil
 }

@@ -7,16 +7,16 @@ import (
 	"fmt"
 	"sync"
 
+	"jeton/auth"
 	"jeton/auth/audit"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/model/account"
-	"jeton/security"
 )
 
 // RemoveNode permanently removes the node with that name or id from the cluster.
-func (s *Service) RemoveNode(ctx context.Context, who security.Identity, name string) error {
-	if err := s.security.Authorize(ctx, who, account.ActionRemoveNode); err != nil {
+func (s *Service) RemoveNode(ctx context.Context, who auth.Identity, name string) error {
+	if err := s.core.Authorize(ctx, who, account.ActionRemoveNode); err != nil {
 		return err
 	}
 	m, err := s.memberNamed(name)
@@ -25,25 +25,25 @@ func (s *Service) RemoveNode(ctx context.Context, who security.Identity, name st
 	}
 	s.logger.InfoContext(ctx, "removing "+m.Name+" from the cluster", "id", m.ID, "by", who.Username)
 	return s.auditRemoval(ctx, who, "remove_node", m.Node, func() error {
-		return s.security.Removing(ctx, m.ID, func() error { return s.peers.Remove(ctx, m.ID) })
+		return s.guards.Removing(ctx, m.ID, func() error { return s.peers.Remove(ctx, m.ID) })
 	})
 }
 
 // Leave removes this node from the cluster; it stops soon after.
-func (s *Service) Leave(ctx context.Context, who security.Identity) error {
-	if err := s.security.Authorize(ctx, who, account.ActionLeave); err != nil {
+func (s *Service) Leave(ctx context.Context, who auth.Identity) error {
+	if err := s.core.Authorize(ctx, who, account.ActionLeave); err != nil {
 		return err
 	}
 	self := s.peers.Self()
 	return s.auditRemoval(ctx, who, "leave_node", self.Node, func() error {
-		return s.security.Removing(ctx, self.ID, func() error { return s.peers.Leave(ctx) })
+		return s.guards.Removing(ctx, self.ID, func() error { return s.peers.Leave(ctx) })
 	})
 }
 
 // TransferLeadership hands leadership to the node of that name, or to the most
 // up-to-date voter when name is "".
-func (s *Service) TransferLeadership(ctx context.Context, who security.Identity, name string) error {
-	if err := s.security.Authorize(ctx, who, account.ActionTransferLeadership); err != nil {
+func (s *Service) TransferLeadership(ctx context.Context, who auth.Identity, name string) error {
+	if err := s.core.Authorize(ctx, who, account.ActionTransferLeadership); err != nil {
 		return err
 	}
 	var m peer.Member
@@ -59,18 +59,18 @@ func (s *Service) TransferLeadership(ctx context.Context, who security.Identity,
 }
 
 // PromoteNode lets the member with that name or id vote as soon as it has caught up.
-func (s *Service) PromoteNode(ctx context.Context, who security.Identity, name string) error {
+func (s *Service) PromoteNode(ctx context.Context, who auth.Identity, name string) error {
 	return s.setVoting(ctx, who, account.ActionPromoteNode, name, true)
 }
 
 // DemoteNode turns the member with that name or id into a read replica. Once it returns
 // nil, the member does not vote until it is promoted.
-func (s *Service) DemoteNode(ctx context.Context, who security.Identity, name string) error {
+func (s *Service) DemoteNode(ctx context.Context, who auth.Identity, name string) error {
 	return s.setVoting(ctx, who, account.ActionDemoteNode, name, false)
 }
 
-func (s *Service) setVoting(ctx context.Context, who security.Identity, action, name string, vote bool) error {
-	if err := s.security.Authorize(ctx, who, action); err != nil {
+func (s *Service) setVoting(ctx context.Context, who auth.Identity, action, name string, vote bool) error {
+	if err := s.core.Authorize(ctx, who, action); err != nil {
 		return err
 	}
 	m, err := s.memberNamed(name)
@@ -109,7 +109,7 @@ func (s *Service) memberNamed(name string) (peer.Member, error) {
 
 // auditNode records a change of the cluster's members that was asked for here, unless it was
 // refused. Other changes are commands, which their proposal records.
-func (s *Service) auditNode(ctx context.Context, who security.Identity, name string, path []string, n peer.Node, err error) {
+func (s *Service) auditNode(ctx context.Context, who auth.Identity, name string, path []string, n peer.Node, err error) {
 	c := audit.Change{Name: name, Path: path, Outcome: audit.Success}
 	switch {
 	case errors.Is(err, peer.ErrOutcomeUnknown):
@@ -120,12 +120,12 @@ func (s *Service) auditNode(ctx context.Context, who security.Identity, name str
 	if n.ID != "" {
 		c.Fields = []audit.Field{{Name: "id", Value: n.ID}, {Name: "name", Value: cmp.Or(n.Name, n.ID)}}
 	}
-	s.security.AuditChange(ctx, c, who)
+	s.core.AuditChange(ctx, c, who)
 }
 
 // auditRemoval runs remove, and records the removal as soon as the node's id is retired. That cannot be undone, and
 // remove may then still wait for the lease of an unreachable member.
-func (s *Service) auditRemoval(ctx context.Context, who security.Identity, name string, n peer.Node, remove func() error) error {
+func (s *Service) auditRemoval(ctx context.Context, who auth.Identity, name string, n peer.Node, remove func() error) error {
 	var once sync.Once
 	record := func(err error) { once.Do(func() { s.auditNode(ctx, who, name, []string{"delete", "node"}, n, err) }) }
 	watching, stop := context.WithCancel(ctx)
@@ -144,7 +144,7 @@ func (s *Service) auditRemoval(ctx context.Context, who security.Identity, name 
 }
 
 // RecordVoting records whether a member is to vote. The leader calls it, for its term.
-func (s *Service) RecordVoting(ctx context.Context, term uint64, id string, vote bool) error {
+func (s *Local) RecordVoting(ctx context.Context, term uint64, id string, vote bool) error {
 	code, _, err := s.asNode.ProposeIn(ctx, term, &fsm.SetMemberVoting{ID: id, Voting: vote})
 	switch {
 	case err != nil:
@@ -159,7 +159,7 @@ func (s *Service) RecordVoting(ctx context.Context, term uint64, id string, vote
 }
 
 // RetireNode records that an id must never be used again. The leader calls it, for its term.
-func (s *Service) RetireNode(ctx context.Context, term uint64, id string) error {
+func (s *Local) RetireNode(ctx context.Context, term uint64, id string) error {
 	_, _, err := s.asNode.ProposeIn(ctx, term, &fsm.RemoveMember{ID: id, Now: s.tenureTime()})
 	return err
 }
@@ -173,7 +173,7 @@ func (s *Service) tenureTime() int64 {
 }
 
 // UpdateNode records a member's name and addresses if they have changed.
-func (s *Service) UpdateNode(ctx context.Context, m peer.Node) error {
+func (s *Local) UpdateNode(ctx context.Context, m peer.Node) error {
 	if known, ok := s.state.Current().Member(m.ID); ok && *known == fsm.Member(m) {
 		return nil
 	}
@@ -190,7 +190,7 @@ func (s *Service) UpdateNode(ctx context.Context, m peer.Node) error {
 // RaiseLevel records that every member of the cluster supports the feature level. The
 // leader calls it once all members have reported that; members are their ids. If another
 // member was admitted since then, nothing changes.
-func (s *Service) RaiseLevel(ctx context.Context, level int, members []string) error {
+func (s *Local) RaiseLevel(ctx context.Context, level int, members []string) error {
 	if level <= s.state.Current().Level() {
 		return nil
 	}

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"time"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/internal/codes"
 	"jeton/internal/system/longlock"
 	"jeton/model/account"
 	"jeton/model/clustersettings"
 	"jeton/model/person"
-	"jeton/security"
 )
 
 // Info is the response to `GET /`.
@@ -54,7 +54,7 @@ type NodesInfo struct {
 	ClusterName string
 	Consistency string // the value of auth.consistency
 	Level       int    // the cluster's feature level
-	Header      security.NodesHeader
+	Header      auth.NodesHeader
 	Nodes       []Node // sorted by name
 	// Warnings need attention, but do not change the cluster's health.
 	Warnings []string
@@ -90,7 +90,7 @@ type NodeStats struct {
 	Provider *person.ProviderStatus `json:"provider,omitempty"`
 }
 
-// nodeInfo is a node's answer to security.TopicInfo.
+// nodeInfo is a node's answer to auth.TopicInfo.
 type nodeInfo struct {
 	NodeStats
 	NodeReport
@@ -103,8 +103,8 @@ type nodeInfo struct {
 }
 
 // Info returns what `GET /` shows.
-func (s *Service) Info(ctx context.Context, who security.Identity) (Info, error) {
-	if err := s.security.Authorize(ctx, who, account.ActionMain); err != nil {
+func (s *Service) Info(ctx context.Context, who auth.Identity) (Info, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionMain); err != nil {
 		return Info{}, err
 	}
 	info := Info{NodeName: s.peers.Self().Name, ClusterUUID: "_na_"}
@@ -115,8 +115,8 @@ func (s *Service) Info(ctx context.Context, who security.Identity) (Info, error)
 }
 
 // Nodes asks every member for its state.
-func (s *Service) Nodes(ctx context.Context, who security.Identity) (NodesInfo, error) {
-	if err := s.security.Authorize(ctx, who, account.ActionNodesInfo); err != nil {
+func (s *Service) Nodes(ctx context.Context, who auth.Identity) (NodesInfo, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionNodesInfo); err != nil {
 		return NodesInfo{}, err
 	}
 	return s.nodes(ctx), nil
@@ -183,19 +183,19 @@ func whyUnreachable(m peer.Member, health peer.MemberHealth, err error) codes.Pr
 }
 
 // reports asks every member about itself, and returns the results by id.
-func (s *Service) reports(ctx context.Context) (security.NodesHeader, map[string]nodeInfo) {
+func (s *Service) reports(ctx context.Context) (auth.NodesHeader, map[string]nodeInfo) {
 	answers, reports := s.surveyed(ctx, 0), map[string]nodeInfo{}
 	for _, r := range peer.DecodeResponses[nodeInfo](answers) {
 		r.Value.err = r.Err
 		reports[r.ID] = r.Value
 	}
-	return security.Tally(answers, func(m peer.Member, _ []byte) error { return reports[m.ID].err }), reports
+	return auth.Tally(answers, func(m peer.Member, _ []byte) error { return reports[m.ID].err }), reports
 }
 
 // Metrics returns nil if the caller may read the node's metrics. The metrics themselves
 // are not in this package.
-func (s *Service) Metrics(ctx context.Context, who security.Identity) error {
-	return s.security.Authorize(ctx, who, account.ActionMetrics)
+func (s *Service) Metrics(ctx context.Context, who auth.Identity) error {
+	return s.core.Authorize(ctx, who, account.ActionMetrics)
 }
 
 // survey has what the members last said about themselves. However many callers need it,
@@ -227,9 +227,9 @@ func (s *Service) surveyed(ctx context.Context, life time.Duration) []peer.Answe
 	v.began = time.Now()
 	// Other callers use the answers too, so the survey continues if this caller's request
 	// ends.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), security.AskTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), auth.AskTimeout)
 	defer cancel()
-	v.answers = s.peers.Ask(ctx, security.TopicInfo, nil)
+	v.answers = s.peers.Ask(ctx, auth.TopicInfo, nil)
 	v.at, v.members = time.Now(), members
 	return v.answers
 }

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"testing"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/codes"
 	"jeton/model/clustersettings"
-	"jeton/security"
 )
 
 func TestTheNodesAreListedByNameWithWhatTheyAnswer(t *testing.T) {
@@ -34,7 +34,7 @@ func TestTheNodesAreListedByNameWithWhatTheyAnswer(t *testing.T) {
 		ClusterName: "", // the third node has not heard of the founding
 		Consistency: clustersettings.Lease,
 		Level:       1, // nor of what came after it
-		Header: security.NodesHeader{Total: 3, Successful: 1, Failed: 2, Failures: []security.NodeFailure{
+		Header: auth.NodesHeader{Total: 3, Successful: 1, Failed: 2, Failures: []auth.NodeFailure{
 			{NodeID: "id-1", Name: "node-1", Reason: "connection refused"},
 			{NodeID: "id-2", Name: "node-2", Reason: "invalid character '<' looking for beginning of value"},
 		}},

@@ -16,7 +16,7 @@ const repairsApart = 24 * time.Hour
 // AuthenticateRepair reports why a request for a repair is refused for good, and changes nothing. The first request
 // must prove the damaged member's key. Once the repair is recorded, only the new key counts, so a node that was
 // removed cannot return in this way.
-func (s *Service) AuthenticateRepair(req peer.RepairRequest) error {
+func (s *Local) AuthenticateRepair(req peer.RepairRequest) error {
 	state := s.state.Current()
 	if repair, recorded := state.Repair(req.Node.ID); recorded {
 		if m, ok := state.Member(req.Node.ID); ok && m.Key == req.Node.Key && repair.Replaces == req.Replaces {
@@ -32,7 +32,7 @@ func (s *Service) AuthenticateRepair(req peer.RepairRequest) error {
 
 // RecordRepair replaces the damaged member of a request that AuthenticateRepair has accepted. The leader calls it,
 // for its term. A *peer.NotYet says why the cluster does not repair this member.
-func (s *Service) RecordRepair(ctx context.Context, term uint64, req peer.RepairRequest) error {
+func (s *Local) RecordRepair(ctx context.Context, term uint64, req peer.RepairRequest) error {
 	state := s.state.Current()
 	if !clustersettings.AutopilotOf(state).Repair {
 		return &peer.NotYet{Reason: "autopilot.repair is false, so set it to true, or replace the node"}

@@ -7,12 +7,12 @@ import (
 	"io"
 	"time"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/model/account"
 	"jeton/model/token"
 	"jeton/ops/backup"
-	"jeton/security"
 )
 
 // RestoreRequest is a request to restore a backup.
@@ -68,19 +68,19 @@ func (e *RestoreError) Unwrap() error { return e.Err }
 // RestoreBackup restores a backup: the records are staged through the log and checked,
 // and one entry, which waits like every revocation, then puts them into effect. Before
 // that entry nothing changes. A restore with the id of the last one is not repeated.
-func (s *Service) RestoreBackup(ctx context.Context, who security.Identity, r RestoreRequest) (RestoreReport, error) {
-	perm, err := s.security.AuthorizeChange(ctx, who, account.ActionRestoreBackup)
+func (s *Service) RestoreBackup(ctx context.Context, who auth.Identity, r RestoreRequest) (RestoreReport, error) {
+	perm, err := s.core.AuthorizeChange(ctx, who, account.ActionRestoreBackup)
 	if err != nil {
 		return RestoreReport{}, err
 	}
-	if err := s.security.CheckTLS("restore backup"); err != nil {
+	if err := s.core.CheckTLS("restore backup"); err != nil {
 		return RestoreReport{}, err
 	}
 	if r.ID == "" {
 		r.ID = rand.Text()
 	}
 	if len(r.ID) > maxRestoreID || !token.ValidName(r.ID) {
-		return RestoreReport{}, &security.ArgumentError{Reason: "the restore's [id] must be a name of at most 64 ASCII letters, digits, dashes and underscores"}
+		return RestoreReport{}, &auth.ArgumentError{Reason: "the restore's [id] must be a name of at most 64 ASCII letters, digits, dashes and underscores"}
 	}
 	if err := CheckBackupSize(r.Size); err != nil {
 		return RestoreReport{}, err
@@ -89,7 +89,7 @@ func (s *Service) RestoreBackup(ctx context.Context, who security.Identity, r Re
 		return RestoreReport{}, &NodeError{NodeConflict, "a restore is in progress at this node; wait until it has finished and check its outcome"}
 	}
 	defer s.restoring.Unlock()
-	state, err := s.security.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return RestoreReport{}, err
 	}
@@ -112,7 +112,7 @@ const retryWindow = time.Hour
 // restoredBefore returns the report of a finished restore, once every member has applied it.
 // It also retries what follows the log entry: the settings and, if the request has a passphrase,
 // the rotation to the backup's CA.
-func (s *Service) restoredBefore(ctx context.Context, perm security.Permission, r RestoreRequest, done *fsm.Restored) (RestoreReport, error) {
+func (s *Service) restoredBefore(ctx context.Context, perm auth.Permission, r RestoreRequest, done *fsm.Restored) (RestoreReport, error) {
 	in, err := backup.NewReader(r.Body)
 	if err != nil {
 		return RestoreReport{}, backupError(err)
@@ -147,7 +147,7 @@ func (s *Service) restoredBefore(ctx context.Context, perm security.Permission, 
 	return report, err
 }
 
-func (s *Service) restore(ctx context.Context, perm security.Permission, r RestoreRequest) (report RestoreReport, err error) {
+func (s *Service) restore(ctx context.Context, perm auth.Permission, r RestoreRequest) (report RestoreReport, err error) {
 	body := &upload{from: r.Body, size: r.Size, disk: s.disk}
 	defer body.close()
 	in, err := backup.NewReader(body)
@@ -160,7 +160,7 @@ func (s *Service) restore(ctx context.Context, perm security.Permission, r Resto
 	}
 	st := staging{service: s, perm: perm, upload: body, commit: &fsm.CommitRestore{
 		ID: r.ID, Stage: rand.Text(), By: perm.Caller().Creator(), Source: in.Meta().BackupSource, Records: in.Meta().Counts,
-		BringBack: r.BringBack, Reserved: security.ReservedUser,
+		BringBack: r.BringBack, Reserved: auth.ReservedUser,
 	}}
 	if st.returnsAll, err = s.beginReview(ctx, st.commit, r.Confirmed); err != nil {
 		return report, err
@@ -179,7 +179,7 @@ func (s *Service) restore(ctx context.Context, perm security.Permission, r Resto
 	st.commit.Records = in.Meta().Counts // exact, now that all are read
 	st.commit.Now = s.now().UnixMilli()
 	if !st.returnsAll {
-		st.commit.Review.Take, st.commit.Review.Keep = security.ReviewDifferences(ctx, s.state.Current(), st.commit.Stage)
+		st.commit.Review.Take, st.commit.Review.Keep = ReviewDifferences(ctx, s.state.Current(), st.commit.Stage)
 	}
 	completing := perm.Irrevocable() // the restored state may not have the caller
 	return st.finish(ctx, r, func(report *RestoreReport) {
@@ -242,19 +242,19 @@ func (st *staging) refused(code fsm.Code, again bool) error {
 	case code == fsm.Unconfirmed:
 		return errChangedMeanwhile
 	case code == fsm.Full:
-		return &security.ArgumentError{Reason: "the state descends from the largest possible number of clusters, and this backup is from another one; nothing was changed"}
+		return &auth.ArgumentError{Reason: "the state descends from the largest possible number of clusters, and this backup is from another one; nothing was changed"}
 	default:
-		return &security.ArgumentError{Reason: "the records of the backup do not match its header, or one is there twice; nothing was changed"}
+		return &auth.ArgumentError{Reason: "the records of the backup do not match its header, or one is there twice; nothing was changed"}
 	}
 }
 
 // LastRestore returns the report of the last restore. If id is not "", it must be the id
 // of that restore, because earlier ones are not kept.
-func (s *Service) LastRestore(ctx context.Context, who security.Identity, id string) (RestoreReport, error) {
-	if err := s.security.Authorize(ctx, who, account.ActionRestoreBackup); err != nil {
+func (s *Service) LastRestore(ctx context.Context, who auth.Identity, id string) (RestoreReport, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionRestoreBackup); err != nil {
 		return RestoreReport{}, err
 	}
-	state, err := s.security.Fresh(ctx)
+	state, err := s.core.Fresh(ctx)
 	if err != nil {
 		return RestoreReport{}, err
 	}
@@ -275,7 +275,7 @@ func (s *Service) openCA(ca backup.CA, passphrase token.Secret) (*fsm.CA, error)
 	case passphrase.Reveal() == "":
 		return nil, nil
 	case ca.Key == nil:
-		return nil, &security.ArgumentError{Reason: "the backup does not have the CA's key, so it needs no passphrase; nothing was changed: retry without the passphrase"}
+		return nil, &auth.ArgumentError{Reason: "the backup does not have the CA's key, so it needs no passphrase; nothing was changed: retry without the passphrase"}
 	}
 	state := s.state.Current()
 	if reading := s.memory.Read(state.Size()); !reading.CanDeriveKey() {
@@ -298,7 +298,7 @@ func (s *Service) openCA(ca backup.CA, passphrase token.Secret) (*fsm.CA, error)
 // and the backup's have a common ancestor, that CA may have been replaced on purpose, so
 // it returns only with BringBack, like everything that was revoked. The restore has
 // already taken effect, so an error is only reported; the same request can be repeated.
-func (s *Service) followCA(ctx context.Context, perm security.Permission, of backup.CA, opened *fsm.CA, done RestoreReport) RestoredCA {
+func (s *Service) followCA(ctx context.Context, perm auth.Permission, of backup.CA, opened *fsm.CA, done RestoreReport) RestoredCA {
 	present := s.state.Current().CA()
 	switch {
 	case present != nil && present.Certificate == of.Certificate:

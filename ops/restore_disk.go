@@ -4,9 +4,9 @@ import (
 	"context"
 	"encoding/json"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/internal/capacity"
-	"jeton/security"
 )
 
 // Every member stores a staged backup on its disk, even in a dry run. If that fills the voters' disks, no revocation
@@ -44,7 +44,7 @@ func (st *staging) checkDisks(ctx context.Context, next chunk) error {
 		}
 	}
 	body, _ := json.Marshal(diskRequest{max(next.bytes, st.upload.size-next.start)}) // a number
-	for _, r := range peer.AskAll[diskResponse](ctx, st.service.peers.Ask, security.AskTimeout, topicDisk, body) {
+	for _, r := range peer.AskAll[diskResponse](ctx, st.service.peers.Ask, auth.AskTimeout, topicDisk, body) {
 		if r.Voter && r.Value.Refusal != nil {
 			return r.Value.Refusal
 		}

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security"
+	"jeton/store/tokens"
 )
 
 // maxDueNames bounds each list of a DueTokens.
@@ -37,7 +37,7 @@ func reportOf(before, state *fsm.State, now time.Time) RestoreReport {
 	if !report.Foreign && !report.BringBack {
 		return report // every token has kept its value
 	}
-	for t := range security.DueTokens(state, report.At) {
+	for t := range tokens.DueTokens(state, report.At) {
 		switch {
 		case undoesEnrollment(before, state, &t): // its machine never had the restored value
 		case t.Expires <= report.Source.Made: // nobody can have renewed it after the backup

@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/security"
+	"jeton/store/purge"
+	"jeton/store/tokens"
 )
 
 func TestTheTokensThatARestoreNamesCanBeRotatedForAWeek(t *testing.T) {
 	const day = 24 * time.Hour
 	n := oneNode(t)
 	for _, name := range []string{"early", "late"} {
-		_, err := n.security.CreateServiceToken(t.Context(), n.operator, "elastic", "kibana", name, security.TokenOptions{Expiration: day, Renewable: true})
+		_, err := n.store.Tokens.CreateServiceToken(t.Context(), n.operator, "elastic", "kibana", name, tokens.TokenOptions{Expiration: day, Renewable: true})
 		n.must(err)
 	}
 	text := n.backup("")
@@ -24,9 +25,9 @@ func TestTheTokensThatARestoreNamesCanBeRotatedForAWeek(t *testing.T) {
 	}
 	rotateAfter := func(d time.Duration, name string) error {
 		n.world.Later(d)
-		_, err := n.security.Purge(t.Context())
+		_, err := purge.NewJob(n.core, nil).Purge(t.Context())
 		n.must(err)
-		_, err = n.security.RenewServiceToken(t.Context(), n.operator, "elastic", "kibana", name, security.Rotation{})
+		_, err = n.store.Tokens.RenewServiceToken(t.Context(), n.operator, "elastic", "kibana", name, tokens.Rotation{})
 		return err
 	}
 	n.must(rotateAfter(6*day, "early"))

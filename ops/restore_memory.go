@@ -8,10 +8,10 @@ import (
 	"reflect"
 	"slices"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/capacity"
-	"jeton/security"
 )
 
 // Every member keeps a staged backup in memory, beside its state. So a restore estimates how
@@ -98,8 +98,8 @@ func (f footprint) memory(entrySize int64) int64 {
 	return capacity.StagedMemory(f.bytes, entrySize) - f.tokens*savedPerToken + f.records*perRecord + f.names*perName
 }
 
-// budget is what a restore knows about the members' memory.
-type budget struct {
+// memoryBudget is what a restore knows about the members' memory.
+type memoryBudget struct {
 	staged   footprint
 	asked    int64            // the memory of the staged records at the last request
 	capacity map[string]int64 // for the whole stage, by member name; missing if unknown
@@ -153,7 +153,7 @@ func (s *Service) askRoom(ctx context.Context, request roomRequest) (rooms map[s
 	self := s.peers.Self()
 	rooms = map[string]roomResponse{self.Name: s.roomFor(request)} // without a timeout, however busy this node is
 	body, _ := json.Marshal(request)                               // a string and a number
-	for _, a := range peer.AskAll[roomResponse](ctx, s.peers.Ask, security.AskTimeout, topicRoom, body) {
+	for _, a := range peer.AskAll[roomResponse](ctx, s.peers.Ask, auth.AskTimeout, topicRoom, body) {
 		switch {
 		case a.ID == self.ID:
 		case a.Err != nil:

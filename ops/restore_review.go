@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"jeton/auth"
 	"jeton/fsm"
-	"jeton/security"
 )
 
 // UnconfirmedError refuses a restore that would delete or overwrite something, and was not confirmed.
@@ -21,7 +21,7 @@ func (e *UnconfirmedError) Error() string {
 
 var (
 	errNoSuperuser = &NodeError{NodeConflict, "after this restore, no enabled user would be a superuser, and nothing was changed: " +
-		"first enable the user [" + security.ReservedUser + "], with `jeton user enable " + security.ReservedUser + "`"}
+		"first enable the user [" + auth.ReservedUser + "], with `jeton user enable " + auth.ReservedUser + "`"}
 	errRelatedBackup = &NodeError{NodeConflict, "the backup is of a different cluster that has a common history with this one, so it is unknown " +
 		"which of the two has the later secrets, and nothing was changed: to replace this cluster's records with the backup's, restore it with --bring-back"}
 	errChangedMeanwhile = &NodeError{NodeConflict, "a record was changed a moment ago, which the restore would delete or overwrite, and nothing was changed: " +
@@ -43,8 +43,8 @@ func (s *Service) beginReview(ctx context.Context, commit *fsm.CommitRestore, co
 		return true, nil
 	}
 	commit.Review = &fsm.RestoreReview{Confirmed: confirmed, OldBackup: commit.Source.Version == unnumbered}
-	err = s.security.CheckLevel(ctx, commit)
-	if errors.Is(err, security.ErrUpgradeFirst) {
+	err = s.core.CheckLevel(ctx, commit)
+	if errors.Is(err, auth.ErrUpgradeFirst) {
 		err = &NodeError{NodeConflict, fmt.Sprintf("below feature level %d, a backup of this cluster can be restored only with --bring-back, "+
 			"which undoes later revocations; without it, %v", fsm.ReviewLevel, err)}
 	}

@@ -4,15 +4,15 @@ import (
 	"context"
 	"slices"
 
+	"jeton/auth"
 	"jeton/fsm"
 	"jeton/model/clustersettings"
-	"jeton/security"
 )
 
 // takeSettings gives the settings that are unset the backup's values, and adds them to the report. Unlike the
 // settings of tokens, which the restore's log entry takes, these need an ordinary change: it waits for answers
 // under the earlier settings. The restore has already taken effect, so an error is only reported.
-func (s *Service) takeSettings(ctx context.Context, perm security.Permission, values map[string]string, report *RestoreReport) {
+func (s *Service) takeSettings(ctx context.Context, perm auth.Permission, values map[string]string, report *RestoreReport) {
 	if !report.Foreign && !report.BringBack {
 		return // a setting that is unset here was reset on purpose
 	}
@@ -33,7 +33,7 @@ func (s *Service) takeSettings(ctx context.Context, perm security.Permission, va
 	}
 }
 
-func (s *Service) takeSetting(ctx context.Context, perm security.Permission, name, value string, dryRun bool) error {
+func (s *Service) takeSetting(ctx context.Context, perm auth.Permission, name, value string, dryRun bool) error {
 	change, _, err := clustersettings.Parse(map[string]*string{name: &value})
 	if err != nil {
 		return err

@@ -9,19 +9,19 @@ import (
 	"io"
 	"time"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/ops/backup"
-	"jeton/security"
 )
 
 // staging is one attempt to restore a backup.
 type staging struct {
 	service *Service
-	perm    security.Permission
+	perm    auth.Permission
 	commit  *fsm.CommitRestore
 	upload  *upload
-	budget  budget
+	budget  memoryBudget
 
 	returnsAll     bool  // see beginReview
 	untilDiskCheck int64 // bytes; see checkDisks
@@ -82,9 +82,9 @@ func (st *staging) stage(ctx context.Context, c chunk) error {
 	case code == fsm.NotFound:
 		return errOtherRestore
 	case code == fsm.Full:
-		return &security.ArgumentError{Reason: "the backup is larger than a restore may stage; nothing was changed"}
+		return &auth.ArgumentError{Reason: "the backup is larger than a restore may stage; nothing was changed"}
 	case code != fsm.OK && code != fsm.Unchanged:
-		return &security.ArgumentError{Reason: "the backup has a record that this release cannot restore; nothing was changed"}
+		return &auth.ArgumentError{Reason: "the backup has a record that this release cannot restore; nothing was changed"}
 	}
 	st.budget.staged = st.budget.staged.plus(c.footprint)
 	st.commit.Chunks++

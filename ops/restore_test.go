@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth"
 	"jeton/fsm"
 	"jeton/model/token"
-	"jeton/security"
 )
 
 func (n *node) backup(passphrase string) string {
@@ -73,7 +73,7 @@ func TestADryRunAndADamagedBackupChangeNothing(t *testing.T) {
 		t.Errorf("%+v", report)
 	}
 	_, err := n.restoreFrom(RestoreRequest{Body: strings.NewReader(text[:len(text)-1])})
-	if _, argument := errors.AsType[*security.ArgumentError](err); !argument {
+	if _, argument := errors.AsType[*auth.ArgumentError](err); !argument {
 		t.Errorf("cut short: %v", err)
 	}
 	lost := errors.New("connection lost")
@@ -112,7 +112,7 @@ func foundedWith(t *testing.T, name string) *node {
 	n := newWorld(t).node()
 	n.propose(&fsm.BootstrapCluster{
 		Cluster: fsm.Cluster{UUID: name, Name: name}, CA: n.world.newCA(name),
-		User: fsm.User{Name: security.ReservedUser, Password: "{bcrypt}x"}, Member: fsm.Member(n.Member.Node),
+		User: fsm.User{Name: auth.ReservedUser, Password: "{bcrypt}x"}, Member: fsm.Member(n.Member.Node),
 	})
 	n.propose(&fsm.RaiseLevel{Level: fsm.Level, Members: []string{n.Member.ID}})
 	return n

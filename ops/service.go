@@ -8,21 +8,22 @@ import (
 	"sync"
 	"time"
 
+	"jeton/auth"
+	"jeton/auth/audit"
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/capacity"
 	"jeton/model/token"
 	"jeton/ops/comparison"
-	"jeton/security"
 )
 
-// Config is what a Service needs; all fields but Reached, ConfirmTime, Report, Compare, VerifyFiles, TempDir, RequestTimeout and MaxLevel are required.
+// Config is what a Service needs beside the core; all fields but AuditLog, Reached, ConfirmTime, Report, Compare, VerifyFiles,
+// TempDir, RequestTimeout and MaxLevel are required.
 type Config struct {
-	Security *security.Service
-	Peers    Peers
-	State    *fsm.Machine
-	// PasswordHashing makes the hash of a new cluster's first password.
-	PasswordHashing token.Algorithm
+	Guards Guards
+	Peers  Peers
+	// AuditLog searches this node's audit log; nil: the log is off.
+	AuditLog AuditSearcher
 	// Stats returns figures of this node and its machine.
 	Stats func() NodeStats
 	// Certificates returns the certificates that this node uses.
@@ -31,7 +32,7 @@ type Config struct {
 	NewCA  func(cluster string) (fsm.CA, error)
 	Now    func() time.Time
 	Logger *slog.Logger
-	// Reached returns the time by which join tokens are dropped, as in security.TimeBounds; nil is Now.
+	// Reached returns the time by which join tokens are dropped, as in auth.TimeBounds; nil is Now.
 	Reached func() time.Time
 	// ConfirmTime ends this node's clock hold, or returns why it refuses; nil: the node never has a hold.
 	ConfirmTime func(now time.Time) (refusal string)
@@ -49,17 +50,17 @@ type Config struct {
 	Memory *capacity.MemoryWatch
 	// RequestTimeout is this node's request.timeout; with 0, no lease is refused.
 	RequestTimeout time.Duration
-	// MaxLevel is the highest feature level to which this node lets the cluster rise; 0 is the level of State.
+	// MaxLevel is the highest feature level to which this node lets the cluster rise; 0 is the level of this release.
 	MaxLevel int
 }
 
 // Service runs the cluster; see the package comment.
 type Service struct {
-	security     *security.Service
-	asNode       security.Permission // for the operations without a caller
+	core         *auth.Core
+	guards       Guards
+	auditLog     AuditSearcher
 	peers        Peers
 	state        *fsm.Machine
-	hashing      token.Algorithm
 	stats        func() NodeStats
 	certificates func() NodeCertificates
 	newCA        func(cluster string) (fsm.CA, error)
@@ -80,8 +81,23 @@ type Service struct {
 	survey       survey
 }
 
-// New returns a Service.
-func New(c Config) *Service {
+// Local adds to a Service the operations without a caller: those of the leader, of other members, and of the program
+// that runs this node. Handlers do not get it.
+type Local struct {
+	*Service
+	asNode auth.Permission
+}
+
+// Guards is what operations need from package protect.
+type Guards interface {
+	// Removing runs the removal of a member, and first tells the member to stop admitting callers without a lease.
+	Removing(ctx context.Context, id string, remove func() error) error
+	// PrepareSearch adds to the audit log what this node's guards have admitted so far, and returns what is missing.
+	PrepareSearch(ctx context.Context, q audit.Query) []audit.Gap
+}
+
+// New returns the operations of a node.
+func New(core *auth.Core, c Config) *Local {
 	if c.Reached == nil {
 		c.Reached = c.Now
 	}
@@ -95,12 +111,12 @@ func New(c Config) *Service {
 		c.Compare = func(context.Context) ([]comparison.Verdict, error) { return nil, nil }
 		c.VerifyFiles = func(context.Context) FileReport { return FileReport{} }
 	}
-	return &Service{
-		security:     c.Security,
-		asNode:       c.Security.AsNode(),
+	return &Local{asNode: core.AsNode(), Service: &Service{
+		core:         core,
+		guards:       c.Guards,
+		auditLog:     c.AuditLog,
 		peers:        c.Peers,
-		state:        c.State,
-		hashing:      c.PasswordHashing,
+		state:        core.State,
 		stats:        c.Stats,
 		certificates: c.Certificates,
 		newCA:        c.NewCA,
@@ -115,15 +131,15 @@ func New(c Config) *Service {
 		disk:         c.Disk,
 		memory:       c.Memory,
 		timeout:      c.RequestTimeout,
-		maxLevel:     cmp.Or(c.MaxLevel, c.State.Level()),
+		maxLevel:     cmp.Or(c.MaxLevel, core.State.Level()),
 		room:         capacity.MemoryRoom,
-	}
+	}}
 }
 
 // Peers reaches and changes the members of the cluster. Package cluster implements it;
 // package node connects the two.
 type Peers interface {
-	security.Peers
+	auth.Peers
 	// Members are all servers of the configuration, this node among them.
 	Members() []peer.Member
 	// Remove removes a server from the configuration.
@@ -147,12 +163,13 @@ type Peers interface {
 const topicCertificates = "certificates"
 
 // Topics returns the handlers of requests from other nodes.
-func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]byte, error) {
+func (s *Local) Topics() map[string]func(ctx context.Context, body []byte) ([]byte, error) {
 	return map[string]func(context.Context, []byte) ([]byte, error){
-		security.TopicInfo: func(context.Context, []byte) ([]byte, error) {
+		auth.TopicInfo: func(context.Context, []byte) ([]byte, error) {
 			level := max(s.maxLevel, s.state.Current().Level())
 			return json.Marshal(nodeInfo{NodeStats: s.stats(), NodeReport: s.report(), Index: s.state.Index(), Level: level, Supported: s.state.Level()})
 		},
+		topicAudit:        s.searchLocalAudit,
 		topicFiles:        func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(s.verifyFiles(ctx)) },
 		topicConfirmTime:  peer.BroadcastHandler(s.confirmTime),
 		topicDisk:         peer.BroadcastHandler(s.diskFor),

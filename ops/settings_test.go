@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/testing/servicetest"
+	"jeton/internal/testing/clustertest"
 	"jeton/model/account"
 	"jeton/model/clustersettings"
-	"jeton/security"
 )
 
 // texts are new values of settings, as name=value; a name alone resets it.
@@ -263,7 +263,7 @@ func TestAnUnchangedSettingIsStillCommitted(t *testing.T) {
 }
 
 func TestARepeatedChangeOfSettingsIsAppliedOnce(t *testing.T) {
-	for name, before := range map[string]func([]byte) [][]byte{"not yet carried": servicetest.NotYetCommitted, "carried already": servicetest.AlreadyCommitted} {
+	for name, before := range map[string]func([]byte) [][]byte{"not yet carried": clustertest.NotYetCommitted, "carried already": clustertest.AlreadyCommitted} {
 		t.Run(name, func(t *testing.T) {
 			n := oneNode(t)
 			n.world.ForgetNext(before)
@@ -284,7 +284,7 @@ func TestARepeatedChangeOfSettingsThatLosesItsLeaderIsUnknown(t *testing.T) {
 		n.world.BeforeCommit = func([]byte) {
 			n.world.BeforeCommit = func([]byte) { n.Log.Failure = peer.ErrNoLeader }
 		}
-		return servicetest.AlreadyCommitted(entry)
+		return clustertest.AlreadyCommitted(entry)
 	})
 	_, err := n.PutClusterSettings(t.Context(), n.operator, texts("auth.lease=3s"))
 	if !errors.Is(err, peer.ErrOutcomeUnknown) {
@@ -315,9 +315,9 @@ func TestASettingOfTokensNeedsBothPrivilegesUntilItIsProposed(t *testing.T) {
 				putRole(withdrawn, remains)
 				entries = n.World.Entries()
 			})
-			ctx := security.WithRequest(t.Context(), &security.Request{ID: "r1"})
+			ctx := auth.WithRequest(t.Context(), &auth.Request{ID: "r1"})
 			_, err := n.PutClusterSettings(ctx, ann, texts("service_token.max_lifetime=30d"))
-			if _, refused := errors.AsType[*security.PermissionError](err); !refused || n.World.Entries() != entries {
+			if _, refused := errors.AsType[*auth.PermissionError](err); !refused || n.World.Entries() != entries {
 				t.Errorf("got %v and %d log entries, want a refusal and %d", err, n.World.Entries(), entries)
 			}
 		})

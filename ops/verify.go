@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"jeton/auth"
 	"jeton/cluster/peer"
 	"jeton/model/account"
-	"jeton/security"
 )
 
 // Verification is the result of checking every member's files and comparing their states.
@@ -45,8 +45,8 @@ const (
 )
 
 // VerifyNodes makes every member check its files and compare its state now.
-func (s *Service) VerifyNodes(ctx context.Context, who security.Identity) (Verification, error) {
-	if err := s.security.Authorize(ctx, who, account.ActionVerifyNodes); err != nil {
+func (s *Service) VerifyNodes(ctx context.Context, who auth.Identity) (Verification, error) {
+	if err := s.core.Authorize(ctx, who, account.ActionVerifyNodes); err != nil {
 		return Verification{}, err
 	}
 	// The comparison comes first, because a node needs a new entry before it can cure damage by a snapshot.

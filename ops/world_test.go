@@ -9,35 +9,40 @@ import (
 	"testing"
 	"time"
 
+	"jeton/auth"
 	"jeton/auth/files"
 	"jeton/fsm"
 	"jeton/internal/system/machine"
-	"jeton/internal/testing/servicetest"
+	"jeton/internal/testing/clustertest"
 	"jeton/model/token"
-	"jeton/security"
+	"jeton/protect"
+	"jeton/store"
+	"jeton/store/tokens"
+	"jeton/store/users"
 )
 
 // world is a simulated cluster whose nodes have a Service.
-type world struct{ *servicetest.World }
+type world struct{ *clustertest.World }
 
 // node is a Service with all that is around it. It embeds the Service, so that a test says
 // node.RemoveNode.
 type node struct {
-	*Service
-	*servicetest.Node
+	*Local
+	*clustertest.Node
 	world *world
+	store *store.Store
 	// operator is a superuser in this node's files, so it needs no cluster.
-	operator security.Identity
+	operator auth.Identity
 	// certificates are what the node reports.
 	certificates NodeCertificates
 }
 
 // nobody is a caller without privileges.
-var nobody = security.Identity{Username: "joe", Roles: []string{"viewer"}}
+var nobody = auth.Identity{Username: "joe", Roles: []string{"viewer"}}
 
 const password = "correct horse: battery staple"
 
-func newWorld(t testing.TB) *world { return &world{servicetest.New(t)} }
+func newWorld(t testing.TB) *world { return &world{clustertest.New(t)} }
 
 // node adds a node. The first one is the leader.
 func (w *world) node() *node {
@@ -50,38 +55,37 @@ func (w *world) node() *node {
 	n.must(err)
 	_, err = files.AddUser(dir, "operator", hash, []string{"superuser"})
 	n.must(err)
-	paths := files.OpenTokens(machine.Machine{}, filepath.Join(dir, "service_tokens"), n.Logger)
-	w.T.Cleanup(paths.Close)
+	fileTokens := files.OpenTokens(machine.Machine{}, filepath.Join(dir, "service_tokens"), n.Logger)
+	w.T.Cleanup(fileTokens.Close)
 	fileUsers := files.OpenUsers(machine.Machine{}, dir, dir, n.Logger)
 	w.T.Cleanup(fileUsers.Close)
 	fileRoles := files.OpenRoles(machine.Machine{}, filepath.Join(dir, "roles.yml"), n.Logger)
 	w.T.Cleanup(fileRoles.Close)
-	s, err := security.New(security.ServiceConfig{Config: security.Config{
+	core, err := auth.New(auth.Config{
 		Auditor:         n.Audited,
 		Log:             n.Log,
 		Peers:           n.Peers,
 		State:           n.State,
-		Files:           paths,
+		Files:           fileTokens,
 		FileUsers:       fileUsers,
 		FileRoles:       fileRoles,
 		PasswordHashing: hashing,
 		AuthTimeout:     time.Second,
 		Now:             w.Clock,
-	}})
-	n.must(err)
-	n.Service = New(Config{
-		Security:        s,
-		Peers:           n.Peers,
-		State:           n.State,
-		PasswordHashing: hashing,
-		Stats:           func() NodeStats { return NodeStats{Version: "1.2.3", CPUPercent: 7, LeaseMillis: 4900} },
-		Certificates:    func() NodeCertificates { return n.certificates },
-		NewCA:           func(name string) (fsm.CA, error) { return w.newCA(name), nil },
-		Now:             w.Clock,
-		Logger:          n.Logger,
 	})
-	maps.Copy(n.Answers, s.Topics())
-	maps.Copy(n.Answers, n.Service.Topics())
+	n.must(err)
+	n.store = store.New(core, store.Config{})
+	n.Local = New(core, Config{
+		Guards:       protect.New(core, protect.Config{}),
+		Peers:        n.Peers,
+		Stats:        func() NodeStats { return NodeStats{Version: "1.2.3", CPUPercent: 7, LeaseMillis: 4900} },
+		Certificates: func() NodeCertificates { return n.certificates },
+		NewCA:        func(name string) (fsm.CA, error) { return w.newCA(name), nil },
+		Now:          w.Clock,
+		Logger:       n.Logger,
+	})
+	maps.Copy(n.Answers, core.Topics())
+	maps.Copy(n.Answers, n.Local.Topics())
 	n.operator = n.login("operator", password)
 	n.Audited.Recorded()
 	return n
@@ -99,9 +103,9 @@ func basic(name, password string) string {
 }
 
 // login authenticates a user.
-func (n *node) login(name, password string) security.Identity {
+func (n *node) login(name, password string) auth.Identity {
 	n.world.T.Helper()
-	who, err := n.security.Authenticate(n.world.T.Context(), basic(name, password), "")
+	who, err := n.core.Service.Authenticate(n.world.T.Context(), basic(name, password), "")
 	n.must(err)
 	return who
 }
@@ -127,7 +131,7 @@ func (n *node) bootstrapWith(password token.Secret) {
 	_, err := n.BootstrapCluster(n.world.T.Context(), Bootstrap{
 		UUID:     "the-uuid",
 		Name:     "the-cluster",
-		CA:       fsm.CA{Certificate: "the certificate", Key: servicetest.CAKey},
+		CA:       fsm.CA{Certificate: "the certificate", Key: clustertest.CAKey},
 		Password: password,
 		Node:     n.Member.Node,
 	})
@@ -137,7 +141,7 @@ func (n *node) bootstrapWith(password token.Secret) {
 // propose proposes a command without an operation.
 func (n *node) propose(c fsm.Command) {
 	n.world.T.Helper()
-	code, _, err := n.security.AsNode().Propose(n.world.T.Context(), c)
+	code, _, err := n.core.AsNode().Propose(n.world.T.Context(), c)
 	if err != nil || code != fsm.OK && code != fsm.Replaced {
 		n.world.T.Fatalf("%T: outcome %q, %v", c, code, err)
 	}
@@ -146,18 +150,18 @@ func (n *node) propose(c fsm.Command) {
 // createToken creates a token of elastic/fleet-server.
 func (n *node) createToken(name string) (value string) {
 	n.world.T.Helper()
-	created, err := n.security.CreateServiceToken(n.world.T.Context(), n.operator, "elastic", "fleet-server", name, security.TokenOptions{})
+	created, err := n.store.Tokens.CreateServiceToken(n.world.T.Context(), n.operator, "elastic", "fleet-server", name, tokens.TokenOptions{})
 	n.must(err)
 	n.world.Secret(created.Value)
 	return created.Value
 }
 
 // user puts a native user and authenticates it.
-func (n *node) user(name string, roles ...string) security.Identity {
+func (n *node) user(name string, roles ...string) auth.Identity {
 	n.world.T.Helper()
 	secret := n.world.Secret("the password of " + name)
-	_, err := n.security.PutUser(n.world.T.Context(), n.operator, security.UserChange{
-		Username: name, Password: security.NewPassword{Clear: &secret}, Roles: roles, Enabled: true,
+	_, err := n.store.Users.PutUser(n.world.T.Context(), n.operator, users.UserChange{
+		Username: name, Password: users.NewPassword{Clear: &secret}, Roles: roles, Enabled: true,
 	})
 	n.must(err)
 	return n.login(name, secret.Reveal())

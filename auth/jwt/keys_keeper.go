@@ -36,7 +36,7 @@ const (
 	maxFetchError    = 1000 // bytes
 )
 
-// KeySource is security.KeySource.
+// KeySource is drop.KeySource.
 type KeySource struct {
 	Fetch func(context.Context, trust.Issuer) ([]byte, error)
 	Leads func() bool

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/testing/servicetest"
+	"jeton/internal/testing/clustertest"
 	"jeton/internal/testing/testissuer"
 	"jeton/model/trust"
 )
@@ -41,7 +41,7 @@ func (s *keyStory) propose(_ context.Context, c fsm.Command) (fsm.Code, error) {
 	if fsm.Revokes(c) {
 		s.revocations++
 	}
-	return servicetest.Apply(s.t, s.state, c), nil
+	return clustertest.Apply(s.t, s.state, c), nil
 }
 
 func (s *keyStory) broadcast(ctx context.Context, body []byte) {
@@ -53,7 +53,7 @@ func (s *keyStory) broadcast(ctx context.Context, body []byte) {
 }
 
 func (s *keyStory) putIssuer(url string) {
-	servicetest.Apply(s.t, s.state, &fsm.PutIssuer{Issuer: fsm.Issuer{Name: "ci", ID: url, URL: url}})
+	clustertest.Apply(s.t, s.state, &fsm.PutIssuer{Issuer: fsm.Issuer{Name: "ci", ID: url, URL: url}})
 }
 
 func (s *keyStory) fetch(context.Context, trust.Issuer) ([]byte, error) {

@@ -19,7 +19,7 @@ type TrustIndex struct {
 	views trustViews
 }
 
-// Condition is what a gateway or a login requires of an account, as in security.GatewayCondition.
+// Condition is what a gateway or a login requires of an account, as in auth.GatewayCondition.
 type Condition struct {
 	Kind   string
 	Values []string

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/testing/servicetest"
+	"jeton/internal/testing/clustertest"
 	"jeton/model/workload"
 )
 
@@ -28,10 +28,10 @@ var crowds = map[string]func(i int) (account, sub string){
 func crowded(t *testing.T, crowd string) *fsm.State {
 	m := fsm.New()
 	put := func(account, name string, roles []string, claims map[string]string) {
-		servicetest.Apply(t, m, &fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: account, Roles: roles}})
-		servicetest.Apply(t, m, &fsm.PutTrust{Trust: fsm.Trust{Account: account, Name: name, Issuer: "github", Claims: claims}})
+		clustertest.Apply(t, m, &fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: account, Roles: roles}})
+		clustertest.Apply(t, m, &fsm.PutTrust{Trust: fsm.Trust{Account: account, Name: name, Issuer: "github", Claims: claims}})
 	}
-	servicetest.Apply(t, m, &fsm.PutIssuer{Issuer: fsm.Issuer{Name: "github"}})
+	clustertest.Apply(t, m, &fsm.PutIssuer{Issuer: fsm.Issuer{Name: "github"}})
 	put("apps/deploy", "main", []string{"write"}, map[string]string{"repository_id": "42"})
 	for i := range 200 {
 		account, sub := crowds[crowd](i)

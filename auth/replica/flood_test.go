@@ -11,7 +11,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/testing/servicetest"
+	"jeton/internal/testing/clustertest"
 )
 
 func knownCredential(*fsm.State) (bool, error) { return true, nil }
@@ -19,9 +19,9 @@ func knownCredential(*fsm.State) (bool, error) { return true, nil }
 func wrongCredential(*fsm.State) (bool, error) { return false, nil }
 
 // inFlood runs the test on a fake clock, with a replica that has just noticed a flood.
-func inFlood(t *testing.T, test func(*testing.T, *Replica, *servicetest.Log)) {
+func inFlood(t *testing.T, test func(*testing.T, *Replica, *clustertest.Log)) {
 	synctest.Test(t, func(t *testing.T) {
-		n := servicetest.New(t).Node()
+		n := clustertest.New(t).Node()
 		r := New(n.Log, n.State, time.Second, func(context.Context, peer.ReadBasis) {})
 		for range floodRate + 1 {
 			_ = r.Authenticate(t.Context(), wrongCredential)
@@ -42,7 +42,7 @@ func timeOf(t *testing.T, r *Replica, look func(*fsm.State) (bool, error), want 
 }
 
 func TestAFloodSharesARoundAndIsRefusedAtDifferentTimes(t *testing.T) {
-	inFlood(t, func(t *testing.T, r *Replica, log *servicetest.Log) {
+	inFlood(t, func(t *testing.T, r *Replica, log *clustertest.Log) {
 		took := make([]time.Duration, 1000)
 		var guessing sync.WaitGroup
 		for i := range took {
@@ -57,7 +57,7 @@ func TestAFloodSharesARoundAndIsRefusedAtDifferentTimes(t *testing.T) {
 }
 
 func TestAFloodDoesNotDelayKnownCredentials(t *testing.T) {
-	inFlood(t, func(t *testing.T, r *Replica, log *servicetest.Log) {
+	inFlood(t, func(t *testing.T, r *Replica, log *clustertest.Log) {
 		for _, log.WithoutLease = range []bool{false, true} {
 			if took := timeOf(t, r, knownCredential, nil); took != 0 {
 				t.Errorf("without a lease: %t; it took %v", log.WithoutLease, took)
@@ -68,7 +68,7 @@ func TestAFloodDoesNotDelayKnownCredentials(t *testing.T) {
 
 // Its token may have been created after the round began.
 func TestARequestInAFloodNeverJoinsARoundThatHasBegun(t *testing.T) {
-	inFlood(t, func(t *testing.T, r *Replica, log *servicetest.Log) {
+	inFlood(t, func(t *testing.T, r *Replica, log *clustertest.Log) {
 		log.BeforeCatchUp = func(context.Context) { time.Sleep(100 * time.Millisecond) }
 		go timeOf(t, r, wrongCredential, peer.ErrMiss)
 		time.Sleep(50 * time.Millisecond)
@@ -78,14 +78,14 @@ func TestARequestInAFloodNeverJoinsARoundThatHasBegun(t *testing.T) {
 }
 
 func TestAFloodIsNotRefusedWithoutARound(t *testing.T) {
-	inFlood(t, func(t *testing.T, r *Replica, log *servicetest.Log) {
+	inFlood(t, func(t *testing.T, r *Replica, log *clustertest.Log) {
 		log.Failure = peer.ErrNoLeader
 		timeOf(t, r, wrongCredential, peer.ErrNoLeader)
 	})
 }
 
 func TestARequestThatGivesUpDoesNotEndTheSharedRound(t *testing.T) {
-	inFlood(t, func(t *testing.T, r *Replica, log *servicetest.Log) {
+	inFlood(t, func(t *testing.T, r *Replica, log *clustertest.Log) {
 		log.BeforeCatchUp = func(ctx context.Context) { log.Failure = ctx.Err() }
 		impatient, cancel := context.WithTimeout(t.Context(), floodGather/2)
 		defer cancel()
@@ -98,7 +98,7 @@ func TestARequestThatGivesUpDoesNotEndTheSharedRound(t *testing.T) {
 }
 
 func TestOccasionalRefusalsAfterAFloodAreNotDelayed(t *testing.T) {
-	inFlood(t, func(t *testing.T, r *Replica, _ *servicetest.Log) {
+	inFlood(t, func(t *testing.T, r *Replica, _ *clustertest.Log) {
 		time.Sleep(time.Second)
 		for range 3 * floodRate {
 			if took := timeOf(t, r, wrongCredential, peer.ErrMiss); took != 0 {

@@ -24,7 +24,7 @@ type Replica struct {
 	flood     flood
 }
 
-// Log is the part of security.Log that a Replica needs.
+// Log is the part of auth.Log that a Replica needs.
 type Log interface {
 	ReadIndex(ctx context.Context) (uint64, error)
 	Permit() peer.ReadPermit

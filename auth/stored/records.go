@@ -9,7 +9,7 @@ import (
 // Record is a record of a kind in package resource.
 type Record struct {
 	Name     string // the parts, joined with slashes
-	ETag     string // for security.IfMatch
+	ETag     string // for auth.IfMatch
 	Settings resource.Settings
 	Created  int64 // Unix milliseconds
 	Creator  trust.Creator

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/system/errno"
+	"jeton/internal/system/machine"
 	"jeton/internal/system/sockets"
 )
 
@@ -221,7 +221,7 @@ func (d *dialer) refused(ctx context.Context, id string) bool {
 		if err == nil {
 			_ = conn.Close()
 		}
-		if !errors.Is(err, errno.ECONNREFUSED) {
+		if !errors.Is(err, machine.ECONNREFUSED) {
 			return false
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"jeton/internal/codes"
-	"jeton/internal/system/errno"
+	"jeton/internal/system/machine"
 )
 
 // This file says why a member does not answer at its address, and what to do about it.
@@ -53,9 +53,9 @@ func diagnose(name, address string, err error) (cause, step string) {
 	switch {
 	case IsWithoutData(err):
 		return "the node at " + address + " is still joining, or its data is damaged or empty", "if this lasts, read its log"
-	case is(errno.ECONNREFUSED):
+	case is(machine.ECONNREFUSED):
 		return "nothing listens at " + address, "start it"
-	case err == nil, is(context.DeadlineExceeded), is(os.ErrDeadlineExceeded), is(errno.EHOSTUNREACH), is(errno.ENETUNREACH):
+	case err == nil, is(context.DeadlineExceeded), is(os.ErrDeadlineExceeded), is(machine.EHOSTUNREACH), is(machine.ENETUNREACH):
 		return "connections to " + address + " time out or find no route", "check its machine and the network path to it"
 	default:
 		return fmt.Sprintf("connections to %s fail (%s)", address, innermost(err)), "check that " + name + " is the process at that address"

@@ -9,8 +9,8 @@ import (
 	"regexp"
 	"strings"
 
-	"jeton/internal/system/errno"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 )
 
 // damagedPrefix begins the name of the directory that has a damaged store. That directory is inside of the store's
@@ -102,7 +102,7 @@ func move(from, to string) error {
 		for _, e := range entries {
 			err = cmp.Or(err, move(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())))
 		}
-	} else if errors.Is(err, errno.EXDEV) { // the snapshots have their own volume
+	} else if errors.Is(err, machine.EXDEV) { // the snapshots have their own volume
 		if err = copyFile(from, to); err != nil {
 			_ = os.Remove(to) // a part of a copy must not fill the disk
 		}

@@ -11,8 +11,8 @@ import (
 	"os"
 	"syscall"
 
-	"jeton/internal/system/errno"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 )
 
 // Runbook is the section of the manual that says what to do about damage.
@@ -96,7 +96,7 @@ var ErrNotInstalled = errors.New("the leader's snapshot has arrived, but could n
 // IsUnreadable reports whether a read has failed because the data is lost. Other errors, such as a missing
 // permission, say nothing about the data.
 func IsUnreadable(err error) bool {
-	return errors.Is(err, syscall.EIO) || errors.Is(err, syscall.EBADMSG) || errors.Is(err, errno.EUCLEAN)
+	return errors.Is(err, syscall.EIO) || errors.Is(err, syscall.EBADMSG) || errors.Is(err, machine.EUCLEAN)
 }
 
 // ReadFile is os.ReadFile, but returns a *Damage for a file that is unreadable.

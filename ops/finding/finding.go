@@ -1,4 +1,4 @@
-// Package finding decides the state of each service, and what needs attention in a cluster. Package gather
+// Package finding decides the state of each service, and what needs attention in a cluster. Package ops
 // collects the Facts at a node. The console and the commands assess them, each with its own Style, so the same
 // facts give the same verdict.
 package finding

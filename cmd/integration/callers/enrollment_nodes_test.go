@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/cmd/internal/cli/fleet"
+	"jeton/cmd/internal/cli/cluster"
 	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
@@ -63,7 +63,7 @@ func TestEnrolledMachinesOutliveAllNodes(t *testing.T) {
 			urls = append(urls, s.addNode().URL())
 			keepCalling(call, 150*time.Second)
 			s.machine("").Succeeds("jeton token renew --identity "+timer, "stored the nodes' changed addresses")
-			if said := s.leave(old).Stderr; said != fleet.AuditAdvice {
+			if said := s.leave(old).Stderr; said != cluster.AuditAdvice {
 				s.Errorf("a removal that harms nobody says:\n%s", said)
 			}
 		}

@@ -24,7 +24,7 @@ import (
 
 	"jeton/cmd/internal/commandtest"
 	"jeton/cmd/internal/commandtest/exit"
-	"jeton/internal/system/errno"
+	"jeton/internal/system/machine"
 	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -356,7 +356,7 @@ func TestAGuardCountsAndLogsRequestsWithoutSecrets(t *testing.T) {
 			answers(t, g.admin+"/metrics", "", http.StatusOK, "\njeton_guard_"+line+"\n")
 		}
 		s.admin().Must("token", "revoke", "shop/web", "a")
-		if _, err := socket.in.ReadByte(); !errors.Is(err, errno.ECONNRESET) {
+		if _, err := socket.in.ReadByte(); !errors.Is(err, machine.ECONNRESET) {
 			t.Errorf("after the revocation: %v", err)
 		}
 		answers(t, g.admin+"/metrics", "", http.StatusOK, `jeton_guard_aborted_requests_total{reason="revoked"} 1`)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/client"
-	"jeton/internal/testing/servicetest"
+	"jeton/internal/testing/clustertest"
 	"jeton/internal/testing/spec"
 	"jeton/node/nodetest"
 )
@@ -72,7 +72,7 @@ func (c *calendar) restart() {
 func (c *calendar) moveToNewCluster() {
 	c.rewind("the cluster is lost, and a new one is formed", c.newCluster())
 	c.node.Load().stop()
-	c.start(servicetest.New(c.t))
+	c.start(clustertest.New(c.t))
 	c.streams = nil
 	c.restore("", c.lastBackup(), spec.RestoreOptions{})
 	if settings := c.operate("settings", "list").out; !strings.Contains(settings, smallBudget) {

@@ -19,9 +19,11 @@ import (
 
 	"golang.org/x/oauth2"
 
+	"jeton/auth"
 	"jeton/auth/files"
 	"jeton/fsm"
 	"jeton/httpapi"
+	"jeton/internal/testing/clustertest"
 	"jeton/internal/testing/servicetest"
 	"jeton/internal/testing/spec"
 	"jeton/internal/testing/testissuer"
@@ -30,8 +32,9 @@ import (
 	"jeton/model/token"
 	"jeton/node/nodetest"
 	"jeton/ops"
+	"jeton/protect"
 	"jeton/protect/lending"
-	"jeton/security"
+	"jeton/store"
 )
 
 const day = 24 * time.Hour
@@ -53,10 +56,10 @@ type calendar struct {
 }
 
 type calendarNode struct {
-	*security.Service
+	*servicetest.Features
 	http.Handler
 	state *fsm.Machine
-	world *servicetest.World
+	world *clustertest.World
 	stop  func()
 }
 
@@ -87,7 +90,7 @@ func newCalendar(t *testing.T) *calendar {
 	})
 	c.calendar, c.platform = c, testissuer.Offline("https://platform.example", "ES256")
 	c.url = testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { c.node.Load().ServeHTTP(w, r) })).URL
-	c.start(servicetest.New(t))
+	c.start(clustertest.New(t))
 	return c
 }
 
@@ -116,7 +119,7 @@ func playCalendar(t *testing.T, plan []move) *run {
 }
 
 // start starts a node that reads the world's log, and founds a cluster if that is empty.
-func (c *calendar) start(w *servicetest.World) {
+func (c *calendar) start(w *clustertest.World) {
 	w.Nodes = nil
 	n, on, quiet := w.Node(), testkit.Machine(c.t), slog.New(slog.DiscardHandler)
 	w.BeforeCommit = func(entry []byte) {
@@ -126,40 +129,42 @@ func (c *calendar) start(w *servicetest.World) {
 	}
 	hashing, err := token.ParseAlgorithm("bcrypt4")
 	c.must(err)
-	config := security.Config{
+	config := auth.Config{
 		Log: n.Log, Peers: n.Peers, State: n.State, PasswordHashing: hashing, AuthTimeout: time.Second, Now: c.now,
 		Files:     files.OpenTokens(on, filepath.Join(c.config, "service_tokens"), quiet),
 		FileUsers: files.OpenUsers(on, c.config, c.config, quiet),
 		FileRoles: files.OpenRoles(on, filepath.Join(c.config, "roles.yml"), quiet),
-		Tokens:    security.TokenService{Enabled: true, Timeout: c.scale.access, LoginLifetime: 8 * time.Hour},
+		Tokens:    auth.TokenService{Enabled: true, Timeout: c.scale.access, LoginLifetime: 8 * time.Hour},
 	}
 	lease := lending.Node{
 		Clock: on.Clock, Record: func(bool) error { return nil },
 		Lease: func() (time.Duration, uint64) { return time.Minute, n.State.Current().Epoch() },
 	}
-	s, err := security.New(security.ServiceConfig{Config: config, Lending: lease})
+	core, err := auth.New(config)
 	c.must(err)
-	a := ops.New(ops.Config{Security: s, Peers: n.Peers, State: n.State, PasswordHashing: hashing, Now: c.now, Logger: quiet,
+	s := servicetest.Assemble(core, protect.Config{Lending: lease}, store.Config{}, ops.Config{Peers: n.Peers, Now: c.now, Logger: quiet,
 		Stats: func() (none ops.NodeStats) { return none }, Certificates: func() (none ops.NodeCertificates) { return none }})
 	maps.Copy(n.Answers, s.Topics())
-	maps.Copy(n.Answers, a.Topics())
 	if c.must(w.CatchUp(n.State)); w.Entries() == 0 {
 		password, err := hashing.Hash(token.SecretFrom(nodetest.Password))
 		c.must(err)
 		for _, command := range []fsm.Command{&fsm.BootstrapCluster{
-			Cluster: fsm.Cluster{UUID: fmt.Sprint("cluster-", c.newID()), Name: "calendar"}, CA: fsm.CA{Certificate: "the certificate", Key: servicetest.CAKey},
-			User: fsm.User{Name: security.ReservedUser, Password: fsm.Sensitive(password.Text())}, Member: fsm.Member(n.Member.Node),
+			Cluster: fsm.Cluster{UUID: fmt.Sprint("cluster-", c.newID()), Name: "calendar"}, CA: fsm.CA{Certificate: "the certificate", Key: clustertest.CAKey},
+			User: fsm.User{Name: auth.ReservedUser, Password: fsm.Sensitive(password.Text())}, Member: fsm.Member(n.Member.Node),
 		}, &fsm.RaiseLevel{Level: fsm.Level, Members: []string{n.Member.ID}}} {
-			_, _, err := s.AsNode().Propose(c.t.Context(), command)
+			_, _, err := core.AsNode().Propose(c.t.Context(), command)
 			c.must(err)
 		}
 	}
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var keeper sync.WaitGroup
-	keeper.Go(func() { s.KeepOutages(ctx) })
+	keeper.Go(func() { s.Protect.KeepOutages(ctx) })
 	c.node.Store(&calendarNode{
-		Service: s, state: n.State, world: w,
-		Handler: httpapi.New(httpapi.Config{Security: s, Admin: a, Logger: quiet, RequestTimeout: time.Minute, MaxContentLength: 10 << 20, TokenService: true, URL: c.url}),
+		Features: s, state: n.State, world: w,
+		Handler: httpapi.New(httpapi.Config{
+			Auth: core.Service, Store: s.Store, Protect: s.Protect.Service, Ops: s.Ops.Service,
+			Logger: quiet, RequestTimeout: time.Minute, MaxContentLength: 10 << 20, TokenService: true, URL: c.url,
+		}),
 		stop: func() {
 			cancel()
 			keeper.Wait()
@@ -187,11 +192,11 @@ func (c *calendar) send(req *http.Request) (*http.Response, error) {
 // signIn does what the pages for signing in do once the provider has named the person.
 func (c *calendar) signIn(name string, groups []string) string {
 	ctx, verifier := c.t.Context(), oauth2.GenerateVerifier()
-	who, err := c.node.Load().SignIn(ctx, person.Claims{Issuer: "https://id.example", Subject: name, Realm: "corp", Name: name, Groups: groups, GroupsKnown: true})
+	who, err := c.node.Load().Store.SSO.SignIn(ctx, person.Claims{Issuer: "https://id.example", Subject: name, Realm: "corp", Name: name, Groups: groups, GroupsKnown: true})
 	if err != nil {
 		return ""
 	}
-	code, err := c.node.Load().CreateLoginCode(ctx, who, oauth2.S256ChallengeFromVerifier(verifier))
+	code, err := c.node.Load().Store.OAuth.CreateLoginCode(ctx, who, oauth2.S256ChallengeFromVerifier(verifier))
 	c.must(err)
 	return decode[pair](c.request(nil, http.MethodPost, "/_jeton/login/token", fmt.Sprintf(`{"code":%q,"code_verifier":%q}`, code.Reveal(), verifier))).Access
 }
@@ -228,11 +233,11 @@ func (c *calendar) passUntil(end time.Time) {
 func (c *calendar) check() {
 	c.checkStreams() // a guard does so all the time, and so before each purge
 	n, ctx := c.node.Load(), c.t.Context()
-	c.must(n.NoteUses(ctx))
-	c.must(n.NoteCalls(ctx))
+	c.must(n.Core.NoteUses(ctx))
+	c.must(n.Protect.NoteCalls(ctx))
 	for more := true; more; {
 		var err error
-		more, err = n.Purge(ctx)
+		more, err = n.Purge.Purge(ctx)
 		c.must(err)
 	}
 	now := c.now()

@@ -13,7 +13,7 @@ import (
 
 	"jeton/internal/testing/testkit"
 	"jeton/model/trust"
-	"jeton/security"
+	"jeton/store/records"
 )
 
 // filesOf names the texts a.yml, b.yml and so on.
@@ -164,7 +164,7 @@ func TestInputThatIsEmptyOrTooLargeIsRefused(t *testing.T) {
 // A PUT replaces the whole record, so apply would erase a field that the files cannot have.
 func TestTheFilesHaveEveryFieldThatAPutReplaces(t *testing.T) {
 	for kind, settings := range map[Kind]reflect.Type{
-		Account: reflect.TypeFor[security.AccountSettings](), Issuer: reflect.TypeFor[trust.Issuer](), Trust: reflect.TypeFor[trust.Trust](),
+		Account: reflect.TypeFor[records.AccountSettings](), Issuer: reflect.TypeFor[trust.Issuer](), Trust: reflect.TypeFor[trust.Trust](),
 	} {
 		for field := range settings.Fields() {
 			key, _, _ := strings.Cut(field.Tag.Get("json"), ",")

@@ -16,7 +16,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/client/dnscache"
-	"jeton/internal/system/errno"
+	"jeton/internal/system/machine"
 )
 
 const outcomeUnknown = "the outcome is unknown: check whether the change was made before you repeat it"
@@ -79,7 +79,7 @@ func (at Place) addressAdvice() string {
 // with a TLS alert. It hangs up on plain HTTP, but so does a node that crashes.
 func (at Place) ClusterPortHint(err error) string {
 	network, ok := errors.AsType[*net.OpError](err)
-	alerted, hungUp := ok && network.Op == "remote error", errors.Is(err, io.EOF) || errors.Is(err, errno.ECONNRESET)
+	alerted, hungUp := ok && network.Op == "remote error", errors.Is(err, io.EOF) || errors.Is(err, machine.ECONNRESET)
 	if alerted || hungUp && at.node.Scheme == "http" {
 		return "; if this is the cluster port, which only nodes use, " + at.portAdvice()
 	}
@@ -226,17 +226,17 @@ func (at Place) explain(err *url.Error) error {
 		return fmt.Errorf("cannot reach %s: the connection to the proxy failed: %w; correct the variable, or add %s to no_proxy", at, network.Err, at.node.Hostname())
 	case dnscache.ResolverFailed(err):
 		return fmt.Errorf("cannot reach %s: %w; check this machine's DNS name servers", at, err.Err)
-	case errors.Is(err, errno.ECONNREFUSED) && at.remembered:
+	case errors.Is(err, machine.ECONNREFUSED) && at.remembered:
 		return fmt.Errorf("cannot reach %s: connection refused; if the cluster has moved, sign in at its new address with --url", at)
-	case errors.Is(err, errno.ECONNREFUSED) && at.node.Port() == "":
+	case errors.Is(err, machine.ECONNREFUSED) && at.node.Port() == "":
 		return fmt.Errorf("cannot reach %s: connection refused; %s", at, at.addressAdvice())
-	case errors.Is(err, errno.ECONNREFUSED) && at.urlFile != "":
+	case errors.Is(err, machine.ECONNREFUSED) && at.urlFile != "":
 		return fmt.Errorf("cannot reach %s: connection refused; the node is down, or has been replaced: if all nodes were, add a present node's address to that file", at)
-	case errors.Is(err, errno.ECONNREFUSED) && at.unattended:
+	case errors.Is(err, machine.ECONNREFUSED) && at.unattended:
 		return fmt.Errorf("cannot reach %s: connection refused; the node is down, or its address in --url or JETON_URL is wrong", at)
-	case errors.Is(err, errno.ECONNREFUSED):
+	case errors.Is(err, machine.ECONNREFUSED):
 		return fmt.Errorf("cannot reach %s: connection refused; start a node with 'jeton start' or 'jeton dev', or give another address with --url or JETON_URL, as in 'jeton login --url URL'", at)
-	case errors.Is(err, errno.ECONNRESET) && !at.unattended:
+	case errors.Is(err, machine.ECONNRESET) && !at.unattended:
 		return fmt.Errorf("cannot reach %s: connection reset; the node may be overloaded, so repeat the command, or give all nodes with --url%s", at, at.ClusterPortHint(err))
 	case at.ClusterPortHint(err) != "":
 		return fmt.Errorf("cannot reach %s: it closed the connection (%w)%s", at, err.Err, at.ClusterPortHint(err))

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"syscall"
 
-	"jeton/internal/system/errno"
+	"jeton/internal/system/machine"
 )
 
 // systemAdvice returns what to append to the operating system's error about a file or a listener. It returns "" if
@@ -22,7 +22,7 @@ func systemAdvice(err error) string {
 	switch {
 	case isSocket && socket.Op != "listen":
 		return ""
-	case isPort && errors.Is(cause, errno.EADDRINUSE):
+	case isPort && errors.Is(cause, machine.EADDRINUSE):
 		return "; stop the program that listens there, or choose a different port"
 	case isPort && errors.Is(cause, fs.ErrPermission):
 		return "; choose a port above 1023, or give this program the right to use lower ports"

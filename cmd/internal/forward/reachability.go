@@ -12,7 +12,7 @@ import (
 
 	"jeton/client"
 	"jeton/internal/codes"
-	"jeton/internal/system/errno"
+	"jeton/internal/system/machine"
 )
 
 // A failure is reported once it has lasted for reportAfter, so a quick restart causes no finding.
@@ -101,7 +101,7 @@ func causeOf(err error) client.FailureCause {
 	switch {
 	case errors.As(err, new(*net.DNSError)):
 		return client.CauseDNS
-	case errors.Is(err, errno.ECONNREFUSED):
+	case errors.Is(err, machine.ECONNREFUSED):
 		return client.CauseRefused
 	case isNetwork && failed.Op == "dial", errors.Is(err, ErrOwnAddress):
 		return client.CauseNoConnection

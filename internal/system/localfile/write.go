@@ -12,7 +12,6 @@ import (
 	"syscall"
 
 	"jeton/client/busyfile"
-	"jeton/internal/system/errno"
 	"jeton/internal/system/machine"
 )
 
@@ -238,5 +237,5 @@ func Overwrite(path string, from io.Reader) error {
 // IsFull reports whether a write has failed on a full disk, or has exceeded a quota. It compares texts, because Raft
 // and bbolt do not wrap all errors.
 func IsFull(err error) bool {
-	return err != nil && (strings.Contains(err.Error(), errno.ENOSPC.Error()) || strings.Contains(err.Error(), errno.EDQUOT.Error()))
+	return err != nil && (strings.Contains(err.Error(), machine.ENOSPC.Error()) || strings.Contains(err.Error(), machine.EDQUOT.Error()))
 }

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/net/nettest"
 
-	"jeton/internal/system/errno"
+	"jeton/internal/system/machine"
 )
 
 // connect returns both ends of a TCP connection.
@@ -41,7 +41,7 @@ func TestAResetConnectionFailsAsInPackageNet(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = WrapRaw(server).Read(make([]byte, 1))
-	if e, ok := errors.AsType[*net.OpError](err); !ok || e.Op != "read" || !errors.Is(err, errno.ECONNRESET) {
+	if e, ok := errors.AsType[*net.OpError](err); !ok || e.Op != "read" || !errors.Is(err, machine.ECONNRESET) {
 		t.Errorf("read: %v, want a reset", err)
 	}
 }

@@ -23,7 +23,6 @@ var floors = [][]string{
 	{"auth"},
 	{"store"},
 	{"protect"},
-	{"security"},
 	{"ops"},
 	{"httpapi", "console"},
 	{"node"},

@@ -34,7 +34,7 @@ func TestCodeForWindowsUsesNoErrorNumbersOfUnix(t *testing.T) {
 		src, err := fs.ReadFile(root, name)
 		for _, use := range number.FindAllStringSubmatch(string(src), -1) {
 			if !slices.Contains(ofFiles, use[1]) {
-				t.Errorf("%s: %s never matches on Windows; use internal/system/errno", name, use[0])
+				t.Errorf("%s: %s never matches on Windows; use internal/system/machine", name, use[0])
 			}
 		}
 		return err

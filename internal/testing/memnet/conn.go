@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/system/errno"
+	"jeton/internal/system/machine"
 )
 
 // window is how many bytes may be sent and not yet read. Linux buffers about as much on loopback.
@@ -60,7 +60,7 @@ func (c *conn) Read(p []byte) (int, error) {
 		case hasPassed(c.readBy):
 			return 0, c.fail("read", os.ErrDeadlineExceeded)
 		case c.link.broken || (c.peer.closed && c.peer.reset && !c.link.blocked()):
-			return 0, c.fail("read", os.NewSyscallError("read", errno.ECONNRESET))
+			return 0, c.fail("read", os.NewSyscallError("read", machine.ECONNRESET))
 		case c.received.Len() > c.inFlight || len(p) == 0:
 			c.peer.writable.Broadcast()
 			return c.received.Read(p[:min(len(p), c.received.Len()-c.inFlight)])
@@ -92,9 +92,9 @@ func (c *conn) Write(p []byte) (written int, err error) {
 		case hasPassed(c.writeBy):
 			return written, c.fail("write", os.ErrDeadlineExceeded)
 		case c.link.broken:
-			return written, c.fail("write", os.NewSyscallError("write", errno.ECONNRESET))
+			return written, c.fail("write", os.NewSyscallError("write", machine.ECONNRESET))
 		case c.finished || (c.peer.closed && !c.link.blocked()):
-			return written, c.fail("write", os.NewSyscallError("write", errno.EPIPE))
+			return written, c.fail("write", os.NewSyscallError("write", machine.EPIPE))
 		}
 		part := p[written:min(len(p), written+window-c.peer.received.Len())]
 		c.peer.received.Write(part)

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"jeton/internal/system/errno"
+	"jeton/internal/system/machine"
 )
 
 // pair is a connection from the host "client" to the host "server".
@@ -86,10 +86,10 @@ func TestACrawlingLinkDeliversEverythingBeforeTheClose(t *testing.T) {
 func TestAResetReachesBothEnds(t *testing.T) {
 	withPair(t, func(t *testing.T, p pair) {
 		p.Watch(func(w Write) { w.Link.Reset() })
-		if _, err := io.WriteString(p.near, "request"); !errors.Is(err, errno.ECONNRESET) {
+		if _, err := io.WriteString(p.near, "request"); !errors.Is(err, machine.ECONNRESET) {
 			t.Error(err)
 		}
-		wantRead(t, p.far, "", errno.ECONNRESET)
+		wantRead(t, p.far, "", machine.ECONNRESET)
 	})
 }
 
@@ -119,6 +119,6 @@ func TestAVanishedHostResetsOldConnectionsAfterItsReboot(t *testing.T) {
 		p.Host("server").Reboot()
 		wantRead(t, p.near, "", os.ErrDeadlineExceeded)
 		send(t, p.near, "request")
-		wantRead(t, p.near, "", errno.ECONNRESET)
+		wantRead(t, p.near, "", machine.ECONNRESET)
 	})
 }

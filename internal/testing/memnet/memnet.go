@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"jeton/internal/system/errno"
+	"jeton/internal/system/machine"
 )
 
 // Network is one machine, which has every IP address. It knows no name but localhost.
@@ -71,7 +71,7 @@ func (n *Network) listen(on *Host, address string) (net.Listener, error) {
 	}
 	for other := range n.listeners {
 		if other == at || other.Port() == at.Port() && (other.Addr().IsUnspecified() || at.Addr().IsUnspecified()) {
-			return nil, opError("listen", at, os.NewSyscallError("bind", errno.EADDRINUSE))
+			return nil, opError("listen", at, os.NewSyscallError("bind", machine.EADDRINUSE))
 		}
 	}
 	l := &listener{network: n, host: on, at: at, changed: sync.NewCond(&n.mu)}
@@ -102,7 +102,7 @@ func (n *Network) dial(ctx context.Context, from *Host, network, address string)
 	}
 	l := n.listenerAt(to)
 	if l == nil || n.closed {
-		return nil, opError("dial", to, os.NewSyscallError("connect", errno.ECONNREFUSED))
+		return nil, opError("dial", to, os.NewSyscallError("connect", machine.ECONNREFUSED))
 	}
 	near, far := n.connect(netip.AddrPortFrom(loopback, n.freePort()), to)
 	near.host, far.host = from, l.host

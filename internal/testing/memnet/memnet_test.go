@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/net/nettest"
 
-	"jeton/internal/system/errno"
 	"jeton/internal/system/machine"
 )
 
@@ -55,7 +54,7 @@ func TestMemoryFailsAsTheOperatingSystemDoes(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err = m.Listen(l.Addr().String())
-			want("a second listener", err, errno.EADDRINUSE)
+			want("a second listener", err, machine.EADDRINUSE)
 			_ = l.(interface{ SetDeadline(time.Time) error }).SetDeadline(time.Now())
 			_, err = l.Accept()
 			want("accepting after the deadline", err, os.ErrDeadlineExceeded)
@@ -76,13 +75,13 @@ func TestMemoryFailsAsTheOperatingSystemDoes(t *testing.T) {
 			_ = far.(interface{ SetLinger(int) error }).SetLinger(0)
 			far.Close()
 			_, err = near.Read(make([]byte, 1))
-			want("reading after a reset", err, errno.ECONNRESET)
+			want("reading after a reset", err, machine.ECONNRESET)
 		})
 	}
 }
 
 func TestAPortWithoutAListenerRefuses(t *testing.T) {
-	if _, err := New().DialContext(t.Context(), "tcp", "127.0.0.1:80"); !errors.Is(err, errno.ECONNREFUSED) {
+	if _, err := New().DialContext(t.Context(), "tcp", "127.0.0.1:80"); !errors.Is(err, machine.ECONNREFUSED) {
 		t.Error(err)
 	}
 }

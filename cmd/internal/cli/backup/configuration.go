@@ -9,7 +9,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/fsm"
 	"jeton/ops/backup"
-	"jeton/security"
+	"jeton/store/records"
 )
 
 // Configuration returns the records that the backup's cluster would have given an administrator for an export.
@@ -23,7 +23,7 @@ func Configuration(p *cli.Program, path, passphraseFile string) (config jetoncli
 	if err != nil {
 		return config, fmt.Errorf("%s: %w", path, err)
 	}
-	err = security.ConfiguredIn(state, func(kind, name string, body []byte) {
+	err = records.ConfiguredIn(state, func(kind, name string, body []byte) {
 		config.Records = append(config.Records, jetonclient.Record{Kind: kind, Name: name, Body: body})
 	})
 	return config, err

@@ -9,10 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
-	"jeton/cmd/internal/cli/fleet"
 )
 
-const beforeRemoval = fleet.AuditAdvice + `
+const beforeRemoval = AuditAdvice + `
 The command first names the guards and proxies that would have no member's address
 left. In a terminal, it then asks for confirmation. A script gets only the warning.`
 
@@ -38,7 +37,7 @@ only with an empty data directory and a new token.
 	yes := cmd.Flags().BoolP("yes", "y", false, yesUsage)
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		if err := fleet.ConfirmRemoval(ctx, p, c, args[0], *yes); err != nil {
+		if err := ConfirmRemoval(ctx, p, c, args[0], *yes); err != nil {
 			return err
 		}
 		if err := c.API.RemoveNode(ctx, args[0]); err != nil {
@@ -72,8 +71,8 @@ longer control the machine afterwards, replace cluster.join_secret on the other 
 			return cli.UsageErrorf("give the address of one node, the one to remove, with --url")
 		}
 		if name, err := nodeName(ctx, c); err != nil {
-			fleet.WarnUnchecked(p, c, err)
-		} else if err := fleet.ConfirmRemoval(ctx, p, c, name, *yes); err != nil {
+			WarnUnchecked(p, c, err)
+		} else if err := ConfirmRemoval(ctx, p, c, name, *yes); err != nil {
 			return err
 		}
 		if err := c.API.Leave(ctx); err != nil {

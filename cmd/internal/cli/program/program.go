@@ -22,7 +22,6 @@ import (
 	"jeton/cmd/internal/cli/backup"
 	"jeton/cmd/internal/cli/cluster"
 	"jeton/cmd/internal/cli/filetools"
-	"jeton/cmd/internal/cli/fleet"
 	"jeton/cmd/internal/cli/gateway"
 	"jeton/cmd/internal/cli/guard"
 	"jeton/cmd/internal/cli/identity"
@@ -133,7 +132,7 @@ func builders() map[string]func(*cli.Program) *cobra.Command {
 		"role": access.RoleCommand, "user": access.UserCommand, "whoami": access.WhoAmICommand,
 		"apply": apply.ApplyCommand, "export": apply.ExportCommand, "audit": audit.AuditCommand, "backup": backup.BackupCommand,
 		"ca": cluster.CACommand, "node": cluster.NodeCommand, "settings": cluster.SettingsCommand, "budget": record.BudgetCommand,
-		"fleet": fleet.Command, "gateway": gateway.GatewayCommand, "guard": guard.Command, "enroll": identity.Command, "proxy": proxy.Command,
+		"fleet": cluster.FleetCommand, "gateway": gateway.GatewayCommand, "guard": guard.Command, "enroll": identity.Command, "proxy": proxy.Command,
 		"dev": server.DevCommand, "init": server.InitCommand, "join-secret": server.JoinSecretCommand, "start": server.StartCommand,
 		"health": status.HealthCommand, "ready": status.ReadyCommand, "status": status.StatusCommand,
 		"login": tokens.LoginCommand, "logout": signin.LogoutCommand, "token": tokens.TokenCommand, "version": versionCommand,

@@ -13,7 +13,6 @@ import (
 
 	"jeton/client"
 	"jeton/cmd/internal/forward"
-	"jeton/internal/system/errno"
 	"jeton/internal/system/machine"
 )
 
@@ -44,7 +43,7 @@ func removeIfAbandoned(socket string) {
 	}
 	if c, err := net.Dial("unix", socket); err == nil {
 		_ = c.Close()
-	} else if errors.Is(err, errno.ECONNREFUSED) {
+	} else if errors.Is(err, machine.ECONNREFUSED) {
 		_ = os.Remove(socket) // if it stays, listening fails
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/system/errno"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 	"jeton/node/settings"
 )
 
@@ -305,7 +305,7 @@ func (h *reservedPorts) take(d devPorts, i, previous int) (int, error) {
 	port := d.of(i, previous)
 	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 	switch {
-	case errors.Is(err, errno.EADDRINUSE):
+	case errors.Is(err, machine.EADDRINUSE):
 		return 0, fmt.Errorf("port %d for node%d is in use: give another first port with --%s, or 0 for any free ports", port, i, d.flag)
 	case err != nil:
 		return 0, fmt.Errorf("node%d cannot use port %d (see --%s): %w", i, port, d.flag, err)
@@ -325,5 +325,5 @@ func portInUse(port int) bool {
 	if err == nil {
 		_ = l.Close() // it was never used
 	}
-	return errors.Is(err, errno.EADDRINUSE)
+	return errors.Is(err, machine.EADDRINUSE)
 }

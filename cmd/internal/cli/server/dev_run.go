@@ -10,8 +10,8 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/apply"
-	"jeton/internal/system/errno"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 )
 
 // devAttempts bounds the starts of a temporary cluster on free ports. A port is not reserved between the plan and
@@ -42,7 +42,7 @@ func runDev(ctx context.Context, p *cli.Program, o devOptions) (err error) {
 	r.log = p.ServerLogger(o.logLevel, "")
 	anyPorts := o.data == "" && o.http.first == 0 && o.transport.first == 0
 	for attempt := 1; ; attempt++ {
-		if err := r.attempt(ctx); !anyPorts || attempt == devAttempts || !errors.Is(err, errno.EADDRINUSE) {
+		if err := r.attempt(ctx); !anyPorts || attempt == devAttempts || !errors.Is(err, machine.EADDRINUSE) {
 			return err
 		}
 		r.p.Notef("another program has taken a node's port, so the cluster is starting again")

@@ -1,3 +1,0 @@
-// Package errno has the error numbers of sockets and disks, for errors.Is. Package syscall defines the same names on
-// Windows, but with invented values that no call returns.
-package errno

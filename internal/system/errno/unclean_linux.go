@@ -1,6 +1,0 @@
-package errno
-
-import "syscall"
-
-// EUCLEAN means that the file system has found its own structures damaged.
-const EUCLEAN = syscall.EUCLEAN

@@ -1,0 +1,53 @@
+package tokens
+
+import (
+	"errors"
+	"iter"
+
+	"jeton/fsm"
+)
+
+// maxOriginals keeps the entry of a step below fsm.MaxEntry.
+const maxOriginals = 1000
+
+// splitImport yields the commands that carry out a planned import; the last is the import itself. Those before it
+// record the accounts' native secrets, which may be many, so that no step of the log has to look for them.
+// A secret that is newer than the state cannot be among the keys.
+func splitImport(state *fsm.State, planned *fsm.ImportServiceTokens) iter.Seq[*fsm.ImportServiceTokens] {
+	return func(yield func(*fsm.ImportServiceTokens) bool) {
+		var originals []fsm.ServiceToken
+		for _, account := range planned.UserManaged {
+			for t := range state.Originals(account) {
+				if originals = append(originals, t); len(originals) < maxOriginals {
+					continue
+				}
+				if !yield(&fsm.ImportServiceTokens{Originals: originals}) {
+					return
+				}
+				originals = nil
+			}
+		}
+		if originals != nil && !yield(&fsm.ImportServiceTokens{Originals: originals}) {
+			return
+		}
+		last := *planned
+		last.Originals = []fsm.ServiceToken{}
+		yield(&last)
+	}
+}
+
+// checkImportedRoles refuses a team's import into accounts whose roles are larger than a log entry, because Apply
+// compares them all with those by which the import was authorized.
+func checkImportedRoles(state *fsm.State, planned *fsm.ImportServiceTokens) error {
+	size := 0
+	for _, name := range planned.UserManaged {
+		a, _ := state.ServiceAccount(name)
+		for _, role := range a.Roles {
+			size += len(role)
+		}
+	}
+	if size > fsm.MaxEntry {
+		return errors.New("the accounts of these keys have too many roles for one request, and nothing was imported: import the keys of fewer accounts at a time")
+	}
+	return nil
+}
