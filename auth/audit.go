@@ -140,6 +140,7 @@ func (s *Core) AuditWrongSecret(address string) {
 	s.Audit.Record(ctx, audit.AuthenticationFailed, Identity{}, func(e *audit.Event) { e.Realm, e.Reason = realmJoinSecret, codes.ReasonUnknownCredential })
 }
 
+// Wants reports whether events of that kind are recorded.
 func (t *AuditTrail) Wants(k audit.Kind) bool { return t.auditor != nil && t.auditor.Wants(k) }
 
 // Record records an event with this user. more adds the other fields.
@@ -252,6 +253,8 @@ func (t *AuditTrail) flush(ctx context.Context) {
 	}
 }
 
+// RefusedSignIn records a refused sign-in. principal is "" if the provider has named nobody, and why is a reason from
+// package codes.
 func (t *AuditTrail) RefusedSignIn(ctx context.Context, principal, why, failure string) {
 	t.Record(ctx, audit.AuthenticationFailed, Identity{Username: principal}, func(e *audit.Event) {
 		e.Authentication = audit.Authentication{Type: "TOKEN", Failure: failure}

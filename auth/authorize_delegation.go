@@ -29,6 +29,7 @@ type Visible struct {
 	delegate *account.Delegate
 }
 
+// Has reports whether the caller may see an account, or the service with that name.
 func (v Visible) Has(principal string) bool { return v.All || v.delegate.Manages(principal) }
 
 // MayOn is May for an action that can be delegated: on that account, or on some account if
@@ -60,6 +61,7 @@ type Claim struct {
 	Reserved string   // the fields that the change sets although no delegation covers them
 }
 
+// Reduced returns the claim for a change that only takes rights away.
 func (c Claim) Reduced() Claim { return Claim{Action: c.Action, Accounts: c.Accounts, Reduces: true} }
 
 // rolesGiven returns the roles that somebody gets through the account if the claim is granted.

@@ -63,10 +63,11 @@ type TokenService struct {
 // Core is what every feature builds on. It finds out who is calling and whether they may, and hands out the Permission
 // that changes the state. It can act as the node, so handlers get only its Service.
 type Core struct {
-	Service   *Service         // the operations that handlers may call
-	Audit     *AuditTrail      // records decisions
-	Replica   *replica.Replica // reads the cluster's state
-	Directory *Directory       // finds users, service accounts and roles
+	Service   *Service           // the operations that handlers may call
+	Audit     *AuditTrail        // records decisions
+	Replica   *replica.Replica   // reads the cluster's state
+	Directory *Directory         // finds users, service accounts and roles
+	Verifier  *slowhash.Verifier // compares secrets with slow hashes
 	State     *fsm.Machine
 	Peers     Peers
 	Bounds    TimeBounds
@@ -77,12 +78,10 @@ type Core struct {
 	TokenService TokenService
 	RequireTLS   bool
 
-	proposer      *proposer          // changes the state
-	asNode        Permission         // records uses
-	Verifier      *slowhash.Verifier // compares secrets with slow hashes
-	authenticator *authenticator     // checks passwords and service tokens
-	jwts          *jwt.Verifier      // checks the signatures of JWTs
-	keys          *jwt.KeyKeeper     // fetches the keys of issuers
+	proposer      *proposer      // changes the state
+	authenticator *authenticator // checks passwords and service tokens
+	jwts          *jwt.Verifier  // checks the signatures of JWTs
+	keys          *jwt.KeyKeeper // fetches the keys of issuers
 	uses          *useRecorder
 	expiredUses   expiredUses
 	fileComparer  files.Comparer
@@ -120,9 +119,9 @@ func New(c Config) (*Core, error) {
 		log: c.Log, peers: c.Peers, state: c.State, replica: core.Replica, audit: core.Audit, directory: core.Directory,
 		acknowledged: new(atomic.Uint64), space: newLogSpace(c), memory: c.Memory, reached: c.Bounds.Reached, protection: noProtection{},
 	}
-	core.asNode = core.AsNode()
+	core.proposer.asNode = core.AsNode()
 	core.uses = newUseRecorder(func(account string) string { return core.BudgetOf(c.State.Current(), account) })
-	core.keys = jwt.NewKeyKeeper(c.State, core.asNode.Outcome, core.askForKeys, c.Now)
+	core.keys = jwt.NewKeyKeeper(c.State, core.proposer.asNode.Outcome, core.askForKeys, c.Now)
 	core.authenticator = &authenticator{core.Replica, core.Directory, core.Verifier, core.uses, unknown, c.Now}
 	core.jwts = jwt.NewVerifier(core.Replica, &core.Directory.issuers, slowhash.NewVerifier(SourceOf), core.keys.UnknownKey, c.Now)
 	return core, nil

@@ -101,6 +101,7 @@ func SameHash(stored fsm.Sensitive, secret token.Secret) bool {
 // RealmConsole is the realm of a session's Client.
 const RealmConsole = "_console"
 
+// IsSession reports whether the token is a session of the console.
 func IsSession(t *fsm.OAuthToken) bool { return t.Client.Realm == RealmConsole }
 
 func isNoSession(t *fsm.OAuthToken) bool { return !IsSession(t) }
@@ -111,6 +112,7 @@ const (
 	RealmLoginCode = "_login_code"
 )
 
+// IsLogin reports whether the token is a session of the command line.
 func IsLogin(t *fsm.OAuthToken) bool { return t.Client.Realm == RealmLogin }
 
 // ByLoginCode returns the owner of a login code. bound is the code together with its PKCE challenge.

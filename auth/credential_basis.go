@@ -64,6 +64,7 @@ func (b Basis) Essence() *Basis {
 	return &Basis{Account: b.Account, Token: strings.Clone(b.Token), InFile: b.InFile, Digest: b.Digest}
 }
 
+// Encode returns the string that ParseAdmission reads.
 func (a Admission) Encode() string {
 	text, _ := json.Marshal(a) // strings and numbers cannot fail
 	return base64.RawURLEncoding.EncodeToString(text)

@@ -94,6 +94,7 @@ type Value struct {
 	IsJWT   bool
 }
 
+// ValueOf reads the form of a string. account is the account that the caller names as its owner, or "".
 func ValueOf(text token.Secret, account string) Value {
 	v := Value{Text: fsm.Sensitive(text.Reveal()), account: account, IsJWT: workload.IsJWT(text.Reveal())}
 	v.Bearer, _ = token.ParseBearer(text.Reveal())

@@ -159,6 +159,7 @@ func ReservedMetadata(u account.ReservedUser) json.RawMessage {
 	return text
 }
 
+// RealmType returns the type of the realm with that name, or "" if there is no such realm.
 func RealmType(name string) string {
 	for _, r := range []Realm{RealmReserved, RealmFile, RealmNative, RealmServiceAccount, RealmPeople} {
 		if r.Name == name {

@@ -41,11 +41,8 @@ const (
 var errNotAuthorized = errors.New("an operation has proposed a change without authorizing its caller")
 
 // AsNode permits the changes that this node makes without a caller. A part of the node calls it once, when it is
-// built, so a search for AsNode lists every such writer.
-func (s *Core) AsNode() Permission { return s.proposer.AsNode() }
-
-// AsNode implements the exported method of the same name.
-func (p *proposer) AsNode() Permission { return Permission{proposer: p, grantee: toNode} }
+// built, and names the result asNode. So one search lists every such change.
+func (s *Core) AsNode() Permission { return Permission{proposer: s.proposer, grantee: toNode} }
 
 // AsHolder permits a change of a credential whose secret the caller has shown, which needs no privilege. The command
 // must name that credential, so that it fails once the credential is invalid.

@@ -28,6 +28,7 @@ type proposer struct {
 	space        *logSpace
 	memory       *capacity.MemoryWatch
 	reached      func() time.Time // see TimeBounds
+	asNode       Permission       // for barriers, the uses of credentials, and the keys of issuers
 	protection   Protection
 }
 

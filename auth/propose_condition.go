@@ -26,10 +26,12 @@ func IfAbsent(ctx context.Context) context.Context {
 	return WithCondition(ctx, fsm.IfAbsent)
 }
 
+// WithCondition returns a context in which a change has that condition; "" removes the condition.
 func WithCondition(ctx context.Context, c fsm.Condition) context.Context {
 	return context.WithValue(ctx, conditionKey{}, c)
 }
 
+// ConditionOf returns the condition of the context's changes, or "" if there is none.
 func ConditionOf(ctx context.Context) fsm.Condition {
 	c, _ := ctx.Value(conditionKey{}).(fsm.Condition)
 	return c

@@ -79,7 +79,7 @@ func (p *proposer) barrier(ctx context.Context, last uint64) (peer.Confirmation,
 		return peer.Confirmation{}, nil
 	}
 	own, report := WithReport(WithCondition(ctx, ""))
-	if _, err := p.AsNode().Outcome(own, &fsm.DeleteUser{}); err != nil {
+	if _, err := p.asNode.Outcome(own, &fsm.DeleteUser{}); err != nil {
 		return peer.Confirmation{}, err
 	}
 	confirmation, _ := report.Confirmation()

@@ -6,7 +6,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/model/clustersettings"
-	"jeton/protect/outage"
+	"jeton/model/service"
 )
 
 // Protection is all that the proposer knows about the services that Jeton protects. A service may choose to keep
@@ -53,7 +53,7 @@ func (p *proposer) warnAbout(ctx context.Context, perm Permission, r Revocation)
 		return ErrOutcomeUnknown
 	}
 	if mode := clustersettings.AuthOf(state); mode.Consistency == clustersettings.Available && r.Confirmation.Confirmed != r.Confirmation.Members {
-		report.MayStillAdmit(outage.Others, p.directory.now().Add(mode.MaxAge).UnixMilli())
+		report.MayStillAdmit(service.OtherServices, p.directory.now().Add(mode.MaxAge).UnixMilli())
 	}
 	p.protection.WarnAbout(ctx, state, r, perm.viewer())
 	return nil

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/protect/outage"
+	"jeton/model/service"
 )
 
 // Report describes how a request was decided.
@@ -18,7 +18,7 @@ type Report struct {
 	mu           sync.Mutex
 	read         string
 	confirmation *peer.Confirmation
-	pending      *outage.Pending  // a pointer, so that Report stays comparable
+	pending      *service.Pending // a pointer, so that Report stays comparable
 	certified    *map[string]bool // the services of Note
 	warning      string
 	namesakes    string
@@ -87,13 +87,13 @@ func (r *Report) confirmed(c peer.Confirmation) {
 }
 
 // MayStillAdmit records that a revocation may not hold at a service until a time in Unix milliseconds.
-func (r *Report) MayStillAdmit(service string, until int64) {
+func (r *Report) MayStillAdmit(name string, until int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.pending == nil {
-		r.pending = &outage.Pending{}
+		r.pending = &service.Pending{}
 	}
-	r.pending.Add(service, until)
+	r.pending.Add(name, until)
 }
 
 // Pending names the services at which the request's revocation may not hold yet, as in the header

@@ -16,7 +16,7 @@ func (s *Core) ManyUses() <-chan struct{} { return s.uses.Many() }
 // NoteUses proposes the uses of tokens and trusts on this node that the state does not have yet,
 // up to 1000 in one entry. After an error, the next call proposes them again.
 func (s *Core) NoteUses(ctx context.Context) error {
-	return s.uses.Record(ctx, s.State, s.asNode.Outcome)
+	return s.uses.Record(ctx, s.State, s.proposer.asNode.Outcome)
 }
 
 // GatherUses makes every node record the uses that it would keep for up to a minute, and returns the
@@ -43,6 +43,7 @@ func (s *Core) NoteUse(who Identity, at time.Time) {
 	}
 }
 
+// TopicExpiredTokens asks a node for the result of ExpiredTokensInUse.
 const TopicExpiredTokens = "expired_tokens"
 
 // ExpiredTokensInUse returns the expired tokens that callers still send to this node. It is for its metrics.

@@ -14,7 +14,7 @@ import (
 )
 
 // This file is a node's side of outages. The keeper and the rows are the real ones. The rest stands in for
-// the few lines of package security that lead to them.
+// the few lines of package protect that lead to them.
 
 const simUninformed = "uninformed"
 

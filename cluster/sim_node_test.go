@@ -330,7 +330,7 @@ func (r simRegistry) Settle(ctx context.Context, version uint64) error {
 	return r.life.cluster.Commit(ctx, peer.AnyTerm, simCommand{ID: r.life.node.world.unique(simSettle), Op: simSettle, Seen: version}.entry())
 }
 
-// simSource is a node's state, as package security reads it.
+// simSource is a node's state, as package auth reads it.
 type simSource struct {
 	cluster *Cluster
 	machine *simMachine

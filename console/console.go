@@ -1,5 +1,5 @@
 // Package console is Jeton's browser console: the pages under /_console. It calls the same
-// operations of security and admin as the API does, and decides nothing itself. httpapi passes the
+// operations as the API does, and decides nothing itself. httpapi passes the
 // requests on, with the limits of every request.
 //
 // The table of routes lists the pages and the forms, and which action each of them needs: what the

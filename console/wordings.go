@@ -11,7 +11,7 @@ import (
 	"jeton/auth"
 )
 
-// wordings maps error messages of package security to the form fields that they are about. The messages are written for
+// wordings maps error messages of the store to the form fields that they are about. The messages are written for
 // the API. Most name their field in brackets, as resource.Settings requires, and need no row here.
 //
 // The first matching row applies. Give each wording a separate row, without alternatives in its pattern, so that
@@ -87,7 +87,7 @@ var wordings = []struct {
 	{regexp.MustCompile(`^the ([a-z ]+?) must be named like`), "$1"},
 }
 
-// mistakesIn returns the reasons why package security has refused a form. text is the console's explanation of err.
+// mistakesIn returns the reasons why the store has refused a form. text is the console's explanation of err.
 func mistakesIn(err error, text string) (mistakes []mistake) {
 	if invalid, ok := errors.AsType[*auth.ValidationError](err); ok {
 		for _, message := range invalid.Reasons {

@@ -231,7 +231,7 @@ func TestAnOAuthTokenThatWasReadDoesNotChange(t *testing.T) {
 	}
 }
 
-// invalidatedBy counts access tokens and refresh tokens separately, as package security
+// invalidatedBy counts access tokens and refresh tokens separately, as package oauth
 // does.
 func invalidatedBy(s *State, request string) int {
 	n := 0

@@ -178,7 +178,7 @@ type OAuthToken struct {
 type Owner struct {
 	Username string `json:"username"`
 	Realm    string `json:"realm"` // name
-	// Details is what package security needs to identify the owner; this package does not
+	// Details is what package auth needs to identify the owner; this package does not
 	// interpret it.
 	Details json.RawMessage `json:"details,omitempty"`
 }

@@ -1,5 +1,5 @@
 // Package httpapi is Jeton's HTTP API. It turns HTTP requests into calls of
-// security.Service and ops.Service, and results and errors into Elasticsearch's responses.
+// the features (auth, store, protect and ops), and results and errors into Elasticsearch's responses.
 //
 // It owns routes, parameters, media types, JSON bodies, statuses and error
 // texts. It does not know how anything is decided, stored or replicated. It is

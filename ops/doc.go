@@ -1,8 +1,8 @@
-// Package ops runs the cluster: its members, their health, its settings, its CA, backups
-// and restores.
+// Package ops runs the cluster: its members and their health, its settings, its CA, backups and restores, the search of
+// the audit log, and the facts behind findings.
 //
-// [Service] has one method for each operation. The methods that callers request take the
-// caller's [auth.Identity] first and authorize it with package security, which also
-// commits the changes and records them in the audit log. Those without a caller are for this
-// node and for the leader.
+// Handlers get a [Service], whose operations take the caller's [auth.Identity] and authorize it. The node keeps the
+// [Local], which adds the operations of the leader and of the node itself.
+//
+// The package must not know HTTP or Raft. The cluster is behind the interface [Peers].
 package ops

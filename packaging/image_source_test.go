@@ -37,7 +37,7 @@ func TestTheImageFromSourceHasTheGoThatTheModuleNeeds(t *testing.T) {
 	}
 	// The build needs every directory of the program.
 	ignored := read(t, "..", ".dockerignore")
-	for _, dir := range []string{"auth", "client", "cmd", "cluster", "console", "docs", "fsm", "httpapi", "internal", "model", "node", "ops", "protect", "security", "store"} {
+	for _, dir := range []string{"auth", "client", "cmd", "cluster", "console", "docs", "fsm", "httpapi", "internal", "model", "node", "ops", "protect", "store"} {
 		if !strings.Contains(ignored, "\n!"+dir+"\n") {
 			t.Errorf("%s is not in the build context", dir)
 		}

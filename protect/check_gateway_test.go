@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	"jeton/auth"
 	"jeton/fsm"
@@ -130,6 +131,48 @@ func TestWithoutALeaderAGatewayGetsNoDecisionExceptAboutFileTokens(t *testing.T)
 		t.Error("a file token does not pass")
 	}
 	if _, err := n.AuthorizeGateway(t.Context(), who, storetest.Requires(auth.RequireRole, "watcher")); !errors.Is(err, auth.ErrNoLeader) {
+		t.Error(err)
+	}
+}
+
+func TestTheTrustOfAnotherTeamDoesNotLockAJWTOutOfItsGateway(t *testing.T) {
+	p := storetest.GitHub(t)
+	n := protected(p.Node)
+	jwt := p.Sign(p.Job())
+	p.Trust(fsm.Trust{Name: "a", Roles: []string{"read"}}, "repository_id=42")
+	p.Trust(fsm.Trust{Name: "b", Roles: []string{"write"}}, "repository_id=42")
+	p.Trust(fsm.Trust{Account: "apps/other", Roles: []string{"read"}}, "repository_owner_id=7")
+	for _, c := range []struct {
+		gateway auth.GatewayRequirement
+		want    string // "": it is refused
+	}{
+		{storetest.Requires(auth.RequireAccount, "apps/deploy"), "apps/deploy a"},
+		{storetest.Requires(auth.RequireAccount, "apps/other", "shop/*"), "apps/other main"},
+		{storetest.Requires(auth.RequireRole, "write"), "apps/deploy b"},
+		{storetest.Requires(auth.RequireRole, "read"), ""},
+		{storetest.Requires(auth.RequireAccount, "apps/*"), ""},
+		{storetest.Requires(auth.RequireAccount, "shop/*"), ""},
+		{storetest.Requires(auth.RequirePrivilege, "shop:read"), ""},
+	} {
+		who, err := p.Node.AuthenticateFor(t.Context(), auth.GatewayRequirement{Conditions: c.gateway.Conditions}, "Bearer "+jwt)
+		if c.want == "" {
+			storetest.ExpectRefusal(t, err, "several service accounts")
+		} else if err != nil || who.Username+" "+who.Workload.Trust != c.want || !n.passes(who, c.gateway) {
+			t.Errorf("%v: admitted as %s, want %s; %v", c.gateway.Conditions, who.Username, c.want, err)
+		}
+	}
+	p.Account("apps/deploy", true)
+	_, err := p.Node.AuthenticateFor(t.Context(), storetest.Requires(auth.RequireRole, "read"), "Bearer "+jwt)
+	storetest.ExpectRefusal(t, err, "several service accounts")
+}
+
+func TestACredentialExpiresEvenIfTheStateIsTheSame(t *testing.T) {
+	n := oneNode(t)
+	n.PutWorker(true)
+	worker := n.ExpectAccepted(storetest.Presented(n.CreateOwn("token1", tokens.TokenOptions{Expiration: time.Minute})))
+	n.World.Later(time.Minute)
+	_, err := n.AuthorizeGateway(t.Context(), worker, storetest.Requires(auth.RequireAccount, "*"))
+	if _, refused := errors.AsType[*auth.AuthenticationError](err); !refused {
 		t.Error(err)
 	}
 }

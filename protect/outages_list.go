@@ -21,7 +21,7 @@ func (s *Service) listOutages(ctx context.Context, visible auth.Visible, reachab
 	}
 	exposures, _ := s.exposures(ctx, state, state.LastRevocation(), reachable)
 	for _, e := range exposures {
-		if e.Guard || e.Service == outage.Others || !visible.Has(e.Service) {
+		if e.Guard || e.Service == service.OtherServices || !visible.Has(e.Service) {
 			continue
 		}
 		name := "*"
@@ -42,13 +42,13 @@ func (s *Service) localOutages() []service.Outage {
 }
 
 func (s *Service) outagesIn(state *fsm.State, visible auth.Visible, exposures []outage.Exposure) (list []service.Outage) {
-	nodes, guards := outage.Pending{}, outage.Pending{}
-	lost, _ := state.Outages().Service(outage.Others)
+	nodes, guards := service.Pending{}, service.Pending{}
+	lost, _ := state.Outages().Service(service.OtherServices)
 	for _, e := range exposures {
 		switch {
 		case e.Guard:
 			guards.Add(e.Service, e.Until)
-		case lost == nil || e.Service == outage.Others || e.Index >= lost.Changed: // nobody can start a lost cluster's node
+		case lost == nil || e.Service == service.OtherServices || e.Index >= lost.Changed: // nobody can start a lost cluster's node
 			nodes.Add(e.Service, e.Until)
 		}
 	}

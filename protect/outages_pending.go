@@ -13,6 +13,7 @@ import (
 	"jeton/internal/text/wildcard"
 	"jeton/model/clustersettings"
 	"jeton/model/resource"
+	"jeton/model/service"
 	"jeton/protect/outage"
 )
 
@@ -120,7 +121,7 @@ func (s *Local) WarnAbout(ctx context.Context, state *fsm.State, r auth.Revocati
 		exposures, allAnswered = s.exposures(ctx, state, r.Index, r.Confirmation.Confirmed == r.Confirmation.Members)
 	}
 	if available && !allAnswered {
-		report.MayStillAdmit(outage.Others, s.core.Now().Add(mode.MaxAge).UnixMilli())
+		report.MayStillAdmit(service.OtherServices, s.core.Now().Add(mode.MaxAge).UnixMilli())
 	}
 	get, examined := resource.Services.Actions().Get, map[string]mention{}
 	comparisons := maxCompared
@@ -141,7 +142,7 @@ func (s *Local) WarnAbout(ctx context.Context, state *fsm.State, r auth.Revocati
 		case m == byName || sees.Has(e.Service): // a team sees what its own accounts may call
 			report.MayStillAdmit(e.Service, e.Until)
 		default:
-			report.MayStillAdmit(outage.Others, e.Until)
+			report.MayStillAdmit(service.OtherServices, e.Until)
 		}
 	}
 }
@@ -149,7 +150,7 @@ func (s *Local) WarnAbout(ctx context.Context, state *fsm.State, r auth.Revocati
 // spares reports whether the revocation cannot concern an exposure. m is about its accounts.
 func (r revoked) spares(e outage.Exposure, m mention) bool {
 	switch {
-	case len(r.accounts)+len(r.services) == 0, e.Service == outage.Others:
+	case len(r.accounts)+len(r.services) == 0, e.Service == service.OtherServices:
 		return false
 	case covers(r.services, e.Service) && !e.Current:
 		return false

@@ -11,7 +11,7 @@ import (
 )
 
 // This file, with trustindex_*.go, finds the trusts that the claims of a JWT match, or come closest to. Which of
-// them admits the JWT is for package security to decide.
+// them admits the JWT is for package auth to decide.
 
 // TrustIndex finds trusts by the claims of a JWT. The zero value is ready for use.
 type TrustIndex struct {

@@ -15,7 +15,7 @@ import (
 )
 
 // This file, with verifier_*.go, finds the key of an issuer that has signed a JWT, and caches the result. Whether
-// the JWT authenticates anybody is for package security to decide.
+// the JWT authenticates anybody is for package auth to decide.
 
 // Verifier checks the signatures of JWTs. Anybody can send bad signatures, which cost
 // much more than a wrong service token, so:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/model/service"
 	"jeton/protect/outage"
 )
 
@@ -56,7 +57,7 @@ func (k *Keeper) List(ctx context.Context, scope Scope, exposures func(state *fs
 	b.addUnreached(scope, k.serviceURLs(b.state)) // after the findings, which treat every Problem as critical
 	for _, i := range b.Instances {
 		if i.State == Lost && i.OutageUntil != 0 {
-			b.Warned = append(b.Warned, cmp.Or(i.Service, outage.Others))
+			b.Warned = append(b.Warned, cmp.Or(i.Service, service.OtherServices))
 		}
 	}
 	b.Warned = slices.Compact(slices.Sorted(slices.Values(b.Warned)))
@@ -144,7 +145,7 @@ func (b *builder) earlierSession(p *Process, row *fsm.OutageGuard, lastContact i
 
 // addRows adds the instances that may admit revoked callers.
 func (b *builder) addRows(exposures []outage.Exposure) {
-	until, bySession := outage.Pending{}, map[string]string{}
+	until, bySession := service.Pending{}, map[string]string{}
 	for _, e := range exposures {
 		until.Add(e.Row, e.Until)
 	}

@@ -30,9 +30,9 @@ measure() {
 	benchmarks)
 		status=0
 		bench ./httpapi 'Growth|TemporaryRule' 300ms || status=1
-		bench ./security 'JWTAtAGateway|Person|SlowHash' 300ms || status=1
+		bench ./auth 'JWTAtAGateway|Person|SlowHash' 300ms || status=1
 		bench ./protect/calls Pairs 1x || status=1
-		bench ./security Purge 5x || status=1
+		bench ./store/purge Purge 5x || status=1
 		bench ./cmd/integration/tokens DeleteAccount 1x || status=1
 		bench ./cmd/integration/services Apply 3x || status=1
 		"$go" test -vet=off -count 1 -v -run TheDefaultBudgetHolds ./fsm || status=1

@@ -218,10 +218,10 @@ var variants = []variant{
 		{"client/guard_session.go", "g.floor.Store(r.Revocation)", ""},
 	}},
 	{"a node that does not answer causes no warning", "minorities", []change{
-		{"protect/outage/pending.go", "answered || node.Stopped", "answered || true"},
+		{"protect/outage/exposure.go", "answered || node.Stopped", "answered || true"},
 	}},
 	{"a lower outage time counts before every node has it", "lowerings", []change{
-		{"protect/outage/pending.go", "max(service.Outage, service.Earlier)", "service.Outage"},
+		{"protect/outage/exposure.go", "max(service.Outage, service.Earlier)", "service.Outage"},
 	}},
 	{"a guard does not migrate its callers to the next node", "blackouts", []change{
 		{"client/guard_migrate.go", "!d.Pinned {", "false {"},

@@ -10,12 +10,8 @@ import (
 	"jeton/fsm"
 	"jeton/model/token"
 	"jeton/store/oauth"
+	"jeton/store/tokens"
 )
-
-func (n *Node) PutOrdersAt(url string) {
-	n.World.T.Helper()
-	n.PutService(OrdersName, `{"url": "`+url+`", "allow": {"all": {"accounts": ["*/*"]}}}`)
-}
 
 const (
 	AccessLife = 20 * time.Minute
@@ -52,23 +48,6 @@ func (n *Node) Native(name string) auth.Identity {
 	n.World.T.Helper()
 	n.CatchUpNow()
 	return n.ExpectAccepted(Basic(name, "secret of "+name))
-}
-
-// CatchUpNow brings the node's state up to date without being counted.
-func (n *Node) CatchUpNow() {
-	n.World.T.Helper()
-	if err := n.World.CatchUp(n.State); err != nil {
-		n.World.T.Fatal(err)
-	}
-}
-
-// PutCommand makes or changes a user or a service account.
-func (n *Node) PutCommand(c fsm.Command) {
-	n.World.T.Helper()
-	code, _, err := n.AsNode().Propose(n.World.T.Context(), c)
-	if err != nil || code != fsm.OK && code != fsm.Replaced {
-		n.World.T.Fatalf("%T: outcome %q, %v", c, code, err)
-	}
 }
 
 func PasswordGrant(name string) oauth.TokenRequest {
@@ -118,15 +97,6 @@ func RefusalAfter(change string) *auth.AuthenticationError {
 		return Expired
 	}
 	return ParentInvalid
-}
-
-// Meanwhile has another node's command carried before this one's next.
-func (n *Node) Meanwhile(c fsm.Command) {
-	n.World.T.Helper()
-	n.World.BeforeCommit = func([]byte) {
-		n.World.BeforeCommit = nil
-		n.Propose(c)
-	}
 }
 
 // WithAnotherSecret changes a token's text where its secret is.
@@ -181,4 +151,55 @@ func (n *Node) Introspect(text string) (auth.Identity, bool) {
 		n.World.T.Fatal(err)
 	}
 	return who, active
+}
+
+const Orders, Billing = "https://orders.example", "https://billing.example"
+
+// NarrowNode has the account apps/worker with the roles admin, read and write.
+func NarrowNode(t testing.TB) *Node {
+	n := TokenNode(t)
+	n.Role("admin", "manage_security")
+	n.Role("read", "monitor")
+	n.Role("write", "manage")
+	n.PutWorker(true, "admin", "read", "write")
+	return n
+}
+
+// WorkerWithRoles returns the caller with a new token that is narrowed to the roles.
+func (n *Node) WorkerWithRoles(roles []string) auth.Identity {
+	n.World.T.Helper()
+	return n.ExpectAccepted(Presented(n.CreateOwn("", tokens.TokenOptions{Roles: roles})))
+}
+
+func (n *Node) LimitedAccess(who auth.Identity, r oauth.AccessRequest) oauth.IssuedToken {
+	n.World.T.Helper()
+	i, err := n.CreateAccessTokenFor(n.World.T.Context(), who, r)
+	if err != nil {
+		n.World.T.Fatal(err)
+	}
+	n.World.Keep(i)
+	return i
+}
+
+// RecordOf returns the record of an access token, and of the refresh token that comes with it.
+func (n *Node) RecordOf(pair token.Pair, owner fsm.Owner, client fsm.Client) fsm.OAuthToken {
+	now := n.World.Now
+	return fsm.OAuthToken{
+		ID: pair.ID, Access: fsm.Sensitive(token.HashOAuth(pair.Access)), Refresh: fsm.Sensitive(token.HashOAuth(pair.Refresh)), Owner: owner, Client: client,
+		Created: now.UnixMilli(), Expires: now.Add(n.TokenService.Timeout).UnixMilli(), Until: now.Add(24 * time.Hour).UnixMilli(),
+	}
+}
+
+// StoreAccessToken stores an access token of an owner who could not request that token.
+func (n *Node) StoreAccessToken(who auth.Identity) oauth.IssuedToken {
+	n.World.T.Helper()
+	owner, err := auth.OwnerOf(who)
+	if err != nil {
+		n.World.T.Fatal(err)
+	}
+	pair := token.NewPair(n.World.Now)
+	record := n.RecordOf(pair, owner, fsm.Client{Username: who.Username, Realm: who.Realm.Name})
+	record.Audiences = who.Audiences
+	n.Propose(&fsm.CreateOAuthToken{Token: record})
+	return oauth.IssuedToken{AccessToken: n.World.Secret(pair.Access.Reveal()).Reveal()}
 }

@@ -3,35 +3,16 @@ package storetest
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 	"testing"
 
 	"jeton/auth"
 	"jeton/fsm"
 	"jeton/model/resource"
 	"jeton/model/service"
-	"jeton/model/token"
 	"jeton/store/records"
-	"jeton/store/tokens"
 )
 
 const Worker = "apps/worker"
-
-// Role puts a native role with cluster privileges.
-func (n *Node) Role(name string, cluster ...string) {
-	n.World.T.Helper()
-	text := fmt.Sprintf(`{"cluster":["%s"]}`, strings.Join(cluster, `","`))
-	if _, _, err := n.AsNode().Propose(n.World.T.Context(), &fsm.PutRole{Role: fsm.Role{Name: name, Descriptor: []byte(text)}}); err != nil {
-		n.World.T.Fatal(err)
-	}
-}
-
-// User creates a native user and returns its identity.
-func (n *Node) User(name string, roles ...string) auth.Identity {
-	n.World.T.Helper()
-	n.Propose(&fsm.PutUser{User: fsm.User{Name: name, ID: "id of " + name, Password: fsm.Sensitive(Hashed(n.World, "secret of "+name).Text()), Roles: roles}})
-	return n.ExpectAccepted(Basic(name, "secret of "+name))
-}
 
 // PutWorker puts apps/worker.
 func (n *Node) PutWorker(enabled bool, roles ...string) (created bool) {
@@ -41,39 +22,6 @@ func (n *Node) PutWorker(enabled bool, roles ...string) (created bool) {
 		n.World.T.Fatal(err)
 	}
 	return created
-}
-
-// CreateOwn makes an index-backed token of apps/worker.
-func (n *Node) CreateOwn(name string, o tokens.TokenOptions) token.Bearer {
-	n.World.T.Helper()
-	created, err := n.CreateServiceToken(n.World.T.Context(), Elastic, "apps", "worker", name, o)
-	if err != nil {
-		n.World.T.Fatal(err)
-	}
-	return n.World.BearerOf(created)
-}
-
-// ThreeNodes is a founded cluster with the role watcher.
-func ThreeNodes(t *testing.T) (here, there, elsewhere *Node) {
-	t.Helper()
-	w := NewWorld(t)
-	here, there, elsewhere = w.AddNode(), w.AddNode(), w.AddNode()
-	here.Bootstrap()
-	here.Role("watcher", "monitor")
-	return here, there, elsewhere
-}
-
-func Second[T any](_ T, err error) error { return err }
-
-// TokenOf creates an account, and returns the header of its token.
-func (n *Node) TokenOf(t *testing.T, principal string) string {
-	t.Helper()
-	namespace, name, _ := strings.Cut(principal, "/")
-	_, err := n.PutServiceAccount(t.Context(), Elastic, namespace, name, records.AccountSettings{Enabled: true})
-	ExpectPermitted(t, err)
-	created, err := n.CreateServiceToken(t.Context(), Elastic, namespace, name, "t", tokens.TokenOptions{})
-	ExpectPermitted(t, err)
-	return "Bearer " + created.Value
 }
 
 func Requires(kind auth.GatewayConditionKind, values ...string) auth.GatewayRequirement {
@@ -117,4 +65,15 @@ func (n *Node) PutService(name, text string) {
 	if err := n.ServiceAs(Elastic, name, text); err != nil {
 		n.World.T.Fatal(err)
 	}
+}
+
+// StoreService stores settings without checking them, which is quicker for large ones.
+func (n *Node) StoreService(name, settings string) {
+	n.World.T.Helper()
+	n.Propose(&fsm.PutRecord{Record: fsm.Record{Kind: fsm.ServiceKind, Name: name, Fields: fsm.Fields{Level: fsm.GenericLevel, JSON: []byte(settings)}}})
+}
+
+func (n *Node) PutOrdersAt(url string) {
+	n.World.T.Helper()
+	n.PutService(OrdersName, `{"url": "`+url+`", "allow": {"all": {"accounts": ["*/*"]}}}`)
 }

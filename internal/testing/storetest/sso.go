@@ -30,13 +30,6 @@ func (n *Node) NewRequest() context.Context {
 	return auth.WithRequest(n.World.T.Context(), &auth.Request{ID: "r1"})
 }
 
-func (n *Node) NoError(err error) {
-	n.World.T.Helper()
-	if err != nil {
-		n.World.T.Fatal(err)
-	}
-}
-
 // WithPeople is a node at which the group admins are superusers, and the group staff are viewers.
 func WithPeople(t *testing.T) *Node {
 	n := OneNode(t)

@@ -2,14 +2,16 @@ package storetest
 
 import (
 	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"jeton/auth"
+	"jeton/fsm"
 	"jeton/model/keyfile"
+	"jeton/model/token"
+	"jeton/store/records"
 	"jeton/store/tokens"
 )
 
@@ -56,15 +58,6 @@ func (n *Node) CredentialsOf(principal string) map[string]tokens.TokenInfo {
 	return tokens
 }
 
-func AsJSON(t *testing.T, v any) string {
-	t.Helper()
-	text, err := json.Marshal(v)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
-
 func (n *Node) TryCreate(namespace, service, name string) (tokens.CreatedToken, error) {
 	return n.CreateServiceToken(n.World.T.Context(), Elastic, namespace, service, name, tokens.TokenOptions{})
 }
@@ -77,13 +70,52 @@ func (n *Node) ExpectDeleted(service, name string, want bool) {
 	}
 }
 
-// TwoNodes is two founded nodes. Both files have "both"; "here" and "there" are
-// in one each.
-func TwoNodes(t *testing.T) (here, there *Node) {
+// CreateOwn makes an index-backed token of apps/worker.
+func (n *Node) CreateOwn(name string, o tokens.TokenOptions) token.Bearer {
+	n.World.T.Helper()
+	created, err := n.CreateServiceToken(n.World.T.Context(), Elastic, "apps", "worker", name, o)
+	if err != nil {
+		n.World.T.Fatal(err)
+	}
+	return n.World.BearerOf(created)
+}
+
+// TokenOf creates an account, and returns the header of its token.
+func (n *Node) TokenOf(t *testing.T, principal string) string {
 	t.Helper()
-	w := NewWorld(t)
-	here = w.AddNode(FileLine(w, "here", "the secret of here"), FileLine(w, "both", "the secret of both"))
-	there = w.AddNode(FileLine(w, "there", "the secret of there"), FileLine(w, "both", "the secret of both"))
-	here.Bootstrap()
-	return here, there
+	namespace, name, _ := strings.Cut(principal, "/")
+	_, err := n.PutServiceAccount(t.Context(), Elastic, namespace, name, records.AccountSettings{Enabled: true})
+	ExpectPermitted(t, err)
+	created, err := n.CreateServiceToken(t.Context(), Elastic, namespace, name, "t", tokens.TokenOptions{})
+	ExpectPermitted(t, err)
+	return "Bearer " + created.Value
+}
+
+// CreateToken makes an index-backed token of elastic/fleet-server.
+func (n *Node) CreateToken(name string) token.Bearer {
+	n.World.T.Helper()
+	created, err := n.CreateServiceToken(n.World.T.Context(), Elastic, "elastic", "fleet-server", name, tokens.TokenOptions{})
+	if err != nil {
+		n.World.T.Fatal(err)
+	}
+	return n.World.BearerOf(created)
+}
+
+// CreateTwin is create for a name that the node's file has. Only a different node would propose that.
+func (n *Node) CreateTwin(name string) token.Bearer {
+	n.World.T.Helper()
+	b := token.Bearer{Namespace: "elastic", Service: "fleet-server", Name: name, Secret: n.World.Secret("the replicated secret of " + name)}
+	n.Propose(&fsm.CreateServiceToken{Token: fsm.ServiceToken{Account: Fleet, Name: name, ID: "twin", Hash: fsm.Sensitive(token.HashFast(b.Secret).Text())}})
+	return b
+}
+
+// BearerOf takes a created token apart, and has its secret looked for.
+func (w *World) BearerOf(created tokens.CreatedToken) token.Bearer {
+	w.T.Helper()
+	b, ok := token.ParseBearer(created.Value)
+	if !ok {
+		w.T.Fatal("the value of the created token is no service token")
+	}
+	w.Secret(b.Secret.Reveal())
+	return b
 }

@@ -1,12 +1,12 @@
 package storetest
 
 import (
-	"context"
-	"errors"
-	"runtime"
+	"fmt"
+	"strings"
 	"testing"
 
 	"jeton/auth"
+	"jeton/fsm"
 	"jeton/model/account"
 	"jeton/store/users"
 )
@@ -23,41 +23,6 @@ func (n *Node) SetEnabled(name string, enabled bool) {
 	if err := n.SetUserEnabled(n.World.T.Context(), Elastic, name, enabled); err != nil {
 		n.World.T.Fatal(err)
 	}
-}
-
-// ExpectDenied checks that an action was refused for want of a privilege.
-func ExpectDenied(t testing.TB, err error, action string) {
-	t.Helper()
-	if e, ok := errors.AsType[*auth.PermissionError](err); !ok || e.Action != action {
-		t.Errorf("%v, want a refusal of %s", err, action)
-	}
-}
-
-// Occupy takes all slots, so that no hash can be computed until they are given back.
-func (n *Node) Occupy() (release func()) {
-	var leaves []func()
-	for range max(1, runtime.GOMAXPROCS(0)/2) {
-		leave, err := n.Verifier.EnterSlot(WithSource(context.Background(), "occupant"))
-		if err != nil {
-			n.World.T.Fatal(err)
-		}
-		leaves = append(leaves, leave)
-	}
-	return func() {
-		for _, leave := range leaves {
-			leave()
-		}
-	}
-}
-
-func (n *Node) WaitingForHashes() int {
-	waiting, _ := n.Verifier.Load()
-	return waiting
-}
-
-func (n *Node) WrongSecrets() int {
-	_, wrong := n.Verifier.Load()
-	return wrong
 }
 
 func (n *Node) HasPrivilege(who auth.Identity, r account.PrivilegesRequest) account.PrivilegesAnswer {
@@ -92,23 +57,6 @@ func BadUser(name string) *auth.AuthenticationError {
 	return &auth.AuthenticationError{Kind: auth.BadUser, Principal: name}
 }
 
-// WithoutHashing authenticates while no hash can be computed: if one is needed, the
-// result is ErrOverloaded.
-func (n *Node) WithoutHashing(authorization string) error {
-	defer n.Occupy()()
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	_, err := n.Authenticate(ctx, authorization, "")
-	return err
-}
-
-func (n *Node) ExpectHashNeeded(authorization string) {
-	n.World.T.Helper()
-	if err := n.WithoutHashing(authorization); !errors.Is(err, auth.ErrOverloaded) {
-		n.World.T.Errorf("decided without a hash: %v", err)
-	}
-}
-
 // Clear is a new password, which is looked for at the end of the story.
 func (w *World) Clear(text string) users.NewPassword {
 	secret := w.Secret(text)
@@ -130,6 +78,18 @@ func (w *World) Bob(password string, roles ...string) users.UserChange {
 	return users.UserChange{Username: "bob", Password: w.Clear(password), Roles: append([]string{}, roles...), Enabled: true}
 }
 
-func InvalidWith(reasons ...string) *auth.ValidationError {
-	return &auth.ValidationError{Reasons: reasons}
+// Role puts a native role with cluster privileges.
+func (n *Node) Role(name string, cluster ...string) {
+	n.World.T.Helper()
+	text := fmt.Sprintf(`{"cluster":["%s"]}`, strings.Join(cluster, `","`))
+	if _, _, err := n.AsNode().Propose(n.World.T.Context(), &fsm.PutRole{Role: fsm.Role{Name: name, Descriptor: []byte(text)}}); err != nil {
+		n.World.T.Fatal(err)
+	}
+}
+
+// User creates a native user and returns its identity.
+func (n *Node) User(name string, roles ...string) auth.Identity {
+	n.World.T.Helper()
+	n.Propose(&fsm.PutUser{User: fsm.User{Name: name, ID: "id of " + name, Password: fsm.Sensitive(Hashed(n.World, "secret of "+name).Text()), Roles: roles}})
+	return n.ExpectAccepted(Basic(name, "secret of "+name))
 }

@@ -1,13 +1,9 @@
 package storetest
 
 import (
-	"context"
-	"encoding/json"
-	"errors"
 	"maps"
 	"os"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -19,8 +15,6 @@ import (
 	"jeton/internal/testing/testkit"
 	"jeton/model/token"
 	"jeton/store"
-	"jeton/store/oauth"
-	"jeton/store/tokens"
 )
 
 const Fleet = "elastic/fleet-server"
@@ -122,35 +116,6 @@ func (n *Node) Propose(c fsm.Command) {
 	}
 }
 
-// CreateToken makes an index-backed token of elastic/fleet-server.
-func (n *Node) CreateToken(name string) token.Bearer {
-	n.World.T.Helper()
-	created, err := n.CreateServiceToken(n.World.T.Context(), Elastic, "elastic", "fleet-server", name, tokens.TokenOptions{})
-	if err != nil {
-		n.World.T.Fatal(err)
-	}
-	return n.World.BearerOf(created)
-}
-
-// CreateTwin is create for a name that the node's file has. Only a different node would propose that.
-func (n *Node) CreateTwin(name string) token.Bearer {
-	n.World.T.Helper()
-	b := token.Bearer{Namespace: "elastic", Service: "fleet-server", Name: name, Secret: n.World.Secret("the replicated secret of " + name)}
-	n.Propose(&fsm.CreateServiceToken{Token: fsm.ServiceToken{Account: Fleet, Name: name, ID: "twin", Hash: fsm.Sensitive(token.HashFast(b.Secret).Text())}})
-	return b
-}
-
-// BearerOf takes a created token apart, and has its secret looked for.
-func (w *World) BearerOf(created tokens.CreatedToken) token.Bearer {
-	w.T.Helper()
-	b, ok := token.ParseBearer(created.Value)
-	if !ok {
-		w.T.Fatal("the value of the created token is no service token")
-	}
-	w.Secret(b.Secret.Reveal())
-	return b
-}
-
 // WriteTokenFile replaces the node's file.
 func (n *Node) WriteTokenFile(lines ...string) {
 	n.World.T.Helper()
@@ -162,32 +127,6 @@ func (n *Node) WriteTokenFile(lines ...string) {
 // FileLine is a line of a service_tokens file, for elastic/fleet-server.
 func FileLine(w *World, name, secret string) string {
 	return Fleet + "/" + name + ":" + Hashed(w, secret).Text()
-}
-
-// Hashed is a slow hash of the cheapest kind.
-func Hashed(w *World, secret string) token.Hash {
-	w.T.Helper()
-	return slowHash(w.T, w.Secret(secret))
-}
-
-func slowHash(t testing.TB, secret token.Secret) token.Hash {
-	t.Helper()
-	h, err := Cheapest(t).Hash(secret)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return h
-}
-
-func Cheapest(t testing.TB) token.Algorithm { return Algorithm(t, "pbkdf2_1000") }
-
-func Algorithm(t testing.TB, name string) token.Algorithm {
-	t.Helper()
-	a, err := token.ParseAlgorithm(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return a
 }
 
 // FileUser adds a user to the node's files and waits until they are loaded.
@@ -214,76 +153,65 @@ func (n *Node) WriteRoles(name, yaml string) {
 	})
 }
 
-// Callers of the use cases.
-var (
-	Elastic = superuser()
-	Nobody  = auth.Identity{Username: "joe", Roles: []string{"viewer"}}
-)
-
-// superuser and fleetServer have no credential, so they belong to no cluster and stay valid in every test.
-func superuser() auth.Identity {
-	return new(auth.Directory).WithRoles(nil, auth.Identity{
-		Username: auth.ReservedUser, Roles: []string{"superuser"}, Metadata: json.RawMessage(`{"_reserved":true}`), Realm: auth.RealmReserved, Type: auth.TypeRealm,
-	})
-}
-
-func FleetServer(t testing.TB) auth.Identity {
+// ThreeNodes is a founded cluster with the role watcher.
+func ThreeNodes(t *testing.T) (here, there, elsewhere *Node) {
 	t.Helper()
-	who, ok := new(auth.Directory).Account(nil, Fleet)
-	if !ok {
-		t.Fatal("no account " + Fleet)
-	}
-	who.Token = &auth.TokenRef{Name: "token1", Type: auth.TokenTypeIndex}
-	return who
+	w := NewWorld(t)
+	here, there, elsewhere = w.AddNode(), w.AddNode(), w.AddNode()
+	here.Bootstrap()
+	here.Role("watcher", "monitor")
+	return here, there, elsewhere
 }
 
-// ExpectError checks that err is, as a value, the error that was expected.
-func ExpectError[E error](t testing.TB, err error, want E) {
+// TwoNodes is two founded nodes. Both files have "both"; "here" and "there" are
+// in one each.
+func TwoNodes(t *testing.T) (here, there *Node) {
 	t.Helper()
-	got, ok := errors.AsType[E](err)
-	if !ok {
-		t.Errorf("error %v (%T), want %v (%T)", err, err, want, want)
-		return
-	}
-	if !reflect.DeepEqual(AsTold(got), want) {
-		t.Errorf("error %#v, want %#v", got, want)
-	}
+	w := NewWorld(t)
+	here = w.AddNode(FileLine(w, "here", "the secret of here"), FileLine(w, "both", "the secret of both"))
+	there = w.AddNode(FileLine(w, "there", "the secret of there"), FileLine(w, "both", "the secret of both"))
+	here.Bootstrap()
+	return here, there
 }
 
-// AsTold returns an error without the cause that its caller does not learn.
-func AsTold(err error) error {
-	var refused *auth.AuthenticationError
-	if reflect.TypeOf(err) != reflect.TypeOf(refused) || !errors.As(err, &refused) {
-		return err
-	}
-	told := *refused
-	return told.Because(auth.Cause{})
-}
-
-// WithSource is WithRequest for a request that has only a Source.
-func WithSource(ctx context.Context, source string) context.Context {
-	return auth.WithRequest(ctx, &auth.Request{Source: source})
-}
-
-// RecordOf returns the record of an access token, and of the refresh token that comes with it.
-func (n *Node) RecordOf(pair token.Pair, owner fsm.Owner, client fsm.Client) fsm.OAuthToken {
-	now := n.World.Now
-	return fsm.OAuthToken{
-		ID: pair.ID, Access: fsm.Sensitive(token.HashOAuth(pair.Access)), Refresh: fsm.Sensitive(token.HashOAuth(pair.Refresh)), Owner: owner, Client: client,
-		Created: now.UnixMilli(), Expires: now.Add(n.TokenService.Timeout).UnixMilli(), Until: now.Add(24 * time.Hour).UnixMilli(),
-	}
-}
-
-// StoreAccessToken stores an access token of an owner who could not request that token.
-func (n *Node) StoreAccessToken(who auth.Identity) oauth.IssuedToken {
+// CatchUpNow brings the node's state up to date without being counted.
+func (n *Node) CatchUpNow() {
 	n.World.T.Helper()
-	owner, err := auth.OwnerOf(who)
+	if err := n.World.CatchUp(n.State); err != nil {
+		n.World.T.Fatal(err)
+	}
+}
+
+// PutCommand makes or changes a user or a service account.
+func (n *Node) PutCommand(c fsm.Command) {
+	n.World.T.Helper()
+	code, _, err := n.AsNode().Propose(n.World.T.Context(), c)
+	if err != nil || code != fsm.OK && code != fsm.Replaced {
+		n.World.T.Fatalf("%T: outcome %q, %v", c, code, err)
+	}
+}
+
+// Meanwhile has another node's command carried before this one's next.
+func (n *Node) Meanwhile(c fsm.Command) {
+	n.World.T.Helper()
+	n.World.BeforeCommit = func([]byte) {
+		n.World.BeforeCommit = nil
+		n.Propose(c)
+	}
+}
+
+func (n *Node) RecordUses() {
+	n.World.T.Helper()
+	if err := n.NoteUses(n.World.T.Context()); err != nil {
+		n.World.T.Fatal(err)
+	}
+}
+
+func (n *Node) PurgeStep() (more bool) {
+	n.World.T.Helper()
+	more, err := n.Purge(n.World.T.Context())
 	if err != nil {
 		n.World.T.Fatal(err)
 	}
-	pair := token.NewPair(n.World.Now)
-	record := n.RecordOf(pair, owner, fsm.Client{Username: who.Username, Realm: who.Realm.Name})
-	record.Audiences = who.Audiences
-	n.Propose(&fsm.CreateOAuthToken{Token: record})
-	return oauth.IssuedToken{AccessToken: n.World.Secret(pair.Access.Reveal()).Reveal()}
+	return more
 }

@@ -1,4 +1,4 @@
-package outage
+package service
 
 import (
 	"fmt"
@@ -11,7 +11,7 @@ func TestAWarningHasTenEntriesAndTheLatestTimeOfTheRest(t *testing.T) {
 	for i := range int64(10) {
 		pending.Add(fmt.Sprint("shop/s", i), 100+i)
 	}
-	if text := pending.String(); strings.Contains(text, Others) || !strings.HasSuffix(text, ", shop/s9;until=109") {
+	if text := pending.String(); strings.Contains(text, OtherServices) || !strings.HasSuffix(text, ", shop/s9;until=109") {
 		t.Errorf("ten services give %s", text)
 	}
 	pending.Add("shop/s0", 50)

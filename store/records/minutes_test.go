@@ -1,4 +1,4 @@
-package tokens_test
+package records_test
 
 import (
 	"testing"

@@ -1,20 +1,10 @@
 package outage
 
 import (
-	"fmt"
-	"maps"
-	"slices"
-	"strings"
 	"time"
 
 	"jeton/fsm"
 )
-
-// Others stands for further services, and for those that the caller may not know of.
-const Others = "*"
-
-// maxNamed is how many entries a warning has, including Others.
-const maxNamed = 10
 
 // Exposure says until when a service may admit callers that a revocation has refused.
 type Exposure struct {
@@ -89,38 +79,4 @@ func Vanished(state *fsm.State, now time.Time) []Exposure {
 		}
 	}
 	return Exposures(state, answers, now)
-}
-
-// Pending has the latest time at which each service may still admit a revoked caller, in Unix milliseconds.
-type Pending map[string]int64
-
-// Add extends the time of a service.
-func (p Pending) Add(service string, until int64) { p[service] = max(p[service], until) }
-
-// Named returns the entries that a warning has, in order. The last may be Others.
-func (p Pending) Named() (entries []Exposure) {
-	names := slices.DeleteFunc(slices.Sorted(maps.Keys(p)), func(name string) bool { return name == Others })
-	others := p[Others]
-	if len(p) > maxNamed {
-		for _, name := range names[maxNamed-1:] {
-			others = max(others, p[name])
-		}
-		names = names[:maxNamed-1]
-	}
-	for _, name := range names {
-		entries = append(entries, Exposure{Service: name, Until: p[name]})
-	}
-	if others != 0 {
-		entries = append(entries, Exposure{Service: Others, Until: others})
-	}
-	return entries
-}
-
-// String returns the value of the header X-Jeton-Pending, such as "shop/catalog;until=1767225600000".
-func (p Pending) String() string {
-	var entries []string
-	for _, e := range p.Named() {
-		entries = append(entries, fmt.Sprintf("%s;until=%d", e.Service, e.Until))
-	}
-	return strings.Join(entries, ", ")
 }
