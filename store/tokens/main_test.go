@@ -1,0 +1,12 @@
+package tokens_test
+
+import (
+	"testing"
+
+	"jeton/internal/testing/testkit"
+)
+
+func TestMain(m *testing.M) {
+	testkit.Tune()
+	m.Run()
+}
