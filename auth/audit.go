@@ -41,6 +41,7 @@ func (t *AuditTrail) Authentication(ctx context.Context, who Identity, err error
 		form = "REALM"
 	case BadServiceToken, BadBearer, TokenExpired, BadJWT:
 		form = "TOKEN"
+	case NotTried, BadAPIKey, BadScheme: // their form is not known
 	}
 	c := CauseOf(refused)
 	t.Record(ctx, kind, Identity{Username: cmp.Or(c.owner, refused.Principal)}, func(e *audit.Event) {

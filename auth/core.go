@@ -117,7 +117,7 @@ func New(c Config) (*Core, error) {
 	core.Service = &Service{core}
 	core.proposer = &proposer{
 		log: c.Log, peers: c.Peers, state: c.State, replica: core.Replica, audit: core.Audit, directory: core.Directory,
-		acknowledged: new(atomic.Uint64), space: newLogSpace(c), memory: c.Memory, reached: c.Bounds.Reached, protection: noProtection{},
+		acknowledged: new(atomic.Uint64), space: newLogSpace(c), memory: c.Memory, reached: c.Bounds.Reached, warner: noWarner{},
 	}
 	core.proposer.asNode = core.AsNode()
 	core.uses = newUseRecorder(func(account string) string { return core.BudgetOf(c.State.Current(), account) })

@@ -81,7 +81,7 @@ func ParseAdmission(text string) (a Admission) {
 func (b *Basis) identify(d *Directory, state *fsm.State) (Identity, error) {
 	switch {
 	case b.Access != "":
-		// The record outlives the token while a request is open: see guardexpired.go.
+		// The record outlives the token while a request is open: see protect/guards_expired.go.
 		record, exists := state.OAuthToken(b.Access)
 		if !exists || digestOf(record.Access) != b.Digest || record.AccessInvalidatedBy != "" {
 			return Identity{}, ErrInvalid

@@ -6,7 +6,7 @@
 // returns a [Permission], which is the only way to change the state.
 //
 // The package must not know HTTP, Raft, the operations of the store, or the rules of services. The cluster is behind
-// the interfaces [Log] and [Peers], and protected services are behind [Protection].
+// the interfaces [Log] and [Peers], and protected services are behind [Warner].
 //
 // The name of a file begins with its job:
 //

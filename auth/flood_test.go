@@ -80,7 +80,7 @@ func TestANodeThatAuditsEveryRequestRevealsNothingByAPause(t *testing.T) {
 	})
 }
 
-// kibana is a token that expires in 15 minutes, of a node with the users of tokenNode.
+// kibana is a token that expires in 15 minutes, of a node with the users of TokenNode.
 func kibana(n *storetest.Node) string {
 	n.PutCommand(&fsm.CreateServiceToken{Token: storetest.KibanaToken(n, "id 1")})
 	return storetest.Bearer("elastic/kibana", "token1", "the first secret")

@@ -29,7 +29,7 @@ type proposer struct {
 	memory       *capacity.MemoryWatch
 	reached      func() time.Time // see TimeBounds
 	asNode       Permission       // for barriers, the uses of credentials, and the keys of issuers
-	protection   Protection
+	warner       Warner
 }
 
 func (p *proposer) propose(ctx context.Context, perm Permission, term uint64, c fsm.Command) (code fsm.Code, again bool, err error) {
@@ -132,7 +132,7 @@ func (p *proposer) carryOut(ctx context.Context, perm Permission, term uint64, c
 		case !known:
 			return "", again, ErrOutcomeUnknown
 		case outcome.Code != fsm.Forgotten && fsm.Revokes(c):
-			p.protection.NoteCertificates(ctx, p.state.Current(), c, outcome.Code)
+			p.warner.NoteCertificates(ctx, p.state.Current(), c, outcome.Code)
 			revocation := Revocation{Command: c, Code: outcome.Code, Before: before.Load(), Index: outcome.Index, Confirmation: confirmation}
 			return outcome.Code, again, p.warnAbout(ctx, perm, revocation)
 		case outcome.Code != fsm.Forgotten:

@@ -34,7 +34,7 @@ func (p *proposer) revokeAll(ctx context.Context, perm Permission, commands []fs
 	codes, last := make([]fsm.Code, len(commands)), uint64(0)
 	for i, c := range commands {
 		outcome, failure := endEvents[i](logErr)
-		p.protection.NoteCertificates(ctx, state, c, outcome.Code)
+		p.warner.NoteCertificates(ctx, state, c, outcome.Code)
 		codes[i], last, err = outcome.Code, max(last, outcome.Index), cmp.Or(err, failure)
 	}
 	if err != nil {

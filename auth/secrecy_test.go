@@ -94,7 +94,7 @@ func FuzzAuthenticate(f *testing.F) {
 	n.CreateToken("token1")
 	f.Fuzz(func(t *testing.T, header string) {
 		err := n.WithoutHashing(header) // a fuzzer has no time for slow hashes
-		// What looks like an imported key needs a round, for which withoutHashing leaves no time.
+		// What looks like an imported key needs a round, for which WithoutHashing leaves no time.
 		if errors.Is(err, auth.ErrNoLeader) {
 			_, err = n.Authenticate(t.Context(), header, "")
 		}

@@ -17,7 +17,7 @@ import (
 )
 
 // This file is a node's side of guards. The lender is the real one. The rest stands in for the few
-// lines of the packages httpapi and security that lead to it.
+// lines of the packages httpapi and protect that lead to it.
 
 // simGrace is for how long a guard keeps a request open that no node confirms. Like the guard's other
 // times, it is not scaled down as far as leases are.

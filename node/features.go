@@ -33,6 +33,7 @@ func (n *Node) openFeatures() (err error) {
 		ServesTLS: s.HTTPTLS(), DefaultIssuer: n.opts.DefaultIssuer, Provider: provider.Described(), Protection: n.protect,
 	})
 	n.purge = purge.NewJob(n.core, n.protect)
+	n.comparer = n.newComparer()
 	n.ops = n.newOps(searcher)
 	n.adapter.core, n.adapter.protect, n.adapter.ops = n.core, n.protect, n.ops
 	return nil

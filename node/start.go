@@ -150,7 +150,7 @@ func (n *Node) openAdapter(peers net.Listener, published string) {
 		n.certs.current.Store(n.supervisor.restart.certificate)
 		n.certs.trusted.Store(n.supervisor.restart.trusted)
 	}
-	n.clock, n.comparer = n.openClock(), n.newComparer()
+	n.clock = n.openClock()
 	n.certs.now, n.adapter.clock = n.clock.Now, n.clock
 	n.log.Info("other nodes and clients connect to this node at its published addresses",
 		"transport", n.adapter.self.TransportAddress, "http", published, "not_published", settings.OtherAddresses(s.TransportPublish(), s.HTTPPublish()))

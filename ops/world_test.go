@@ -37,9 +37,6 @@ type node struct {
 	certificates NodeCertificates
 }
 
-// nobody is a caller without privileges.
-var nobody = auth.Identity{Username: "joe", Roles: []string{"viewer"}}
-
 const password = "correct horse: battery staple"
 
 func newWorld(t testing.TB) *world { return &world{clustertest.New(t)} }
@@ -85,7 +82,7 @@ func (w *world) node() *node {
 		Logger:       n.Logger,
 	})
 	maps.Copy(n.Answers, core.Topics())
-	maps.Copy(n.Answers, n.Local.Topics())
+	maps.Copy(n.Answers, n.Topics())
 	n.operator = n.login("operator", password)
 	n.Audited.Recorded()
 	return n

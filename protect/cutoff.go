@@ -13,7 +13,7 @@ import (
 	"jeton/store/records"
 )
 
-// cutOffs implements CutOffs.
+// cutOffs implements records.CutOffs.
 type cutOffs struct {
 	s        *Service
 	who      auth.Identity
@@ -24,12 +24,12 @@ type cutOffs struct {
 	examined map[resource.Ref]bool   // records whose callers a change has been compared with
 }
 
-// BeginDryRun implements Callers.
+// BeginDryRun implements records.Callers.
 func (s *Local) BeginDryRun(who auth.Identity, actual *fsm.State) records.CutOffs {
 	return &cutOffs{s: s.Service, who: who, actual: actual, searched: calls.Searched{}, gathered: map[string]calls.Report{}, examined: map[resource.Ref]bool{}}
 }
 
-// Of implements CutOffs.
+// Of implements records.CutOffs.
 func (r *cutOffs) Of(ctx context.Context, c records.Rehearsed) (records.Impact, error) {
 	impact, err := r.impactOf(ctx, c)
 	if err == nil && c.Kind == resource.Accounts && c.Deleted {

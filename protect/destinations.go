@@ -10,9 +10,9 @@ import (
 	"jeton/store/oauth"
 )
 
-// These methods implement Services for the token service.
+// These methods tell the token service what it must know about services.
 
-// URL implements Services.
+// URL implements oauth.Services.
 func (s *Local) URL(state *fsm.State, name string) (url string, exists bool) {
 	if p := s.policies.named(state, name); p != nil {
 		return p.URL, true
@@ -20,7 +20,7 @@ func (s *Local) URL(state *fsm.State, name string) (url string, exists bool) {
 	return "", false
 }
 
-// Destination implements Services.
+// Destination implements oauth.Services.
 func (s *Local) Destination(ctx context.Context, owner auth.Identity) (oauth.Destination, error) {
 	state := s.core.State.Current()
 	p := s.admitting(state, owner)
@@ -38,7 +38,7 @@ func (s *Local) Destination(ctx context.Context, owner auth.Identity) (oauth.Des
 	return to, nil
 }
 
-// OutageTime implements Services.
+// OutageTime implements oauth.Services.
 func (s *Local) OutageTime(state *fsm.State, owner auth.Identity) time.Duration {
 	p := s.admitting(state, owner) // a token's lifetime must tell nobody else about the service
 	switch {

@@ -111,7 +111,7 @@ func scopeOf(state *fsm.State, r auth.Revocation) revoked {
 	return revoked{r.Scope.Accounts, r.Scope.Services, len(r.Scope.Accounts)+len(r.Scope.Services) == 0}
 }
 
-// WarnAbout implements Protection.
+// WarnAbout implements auth.Warner.
 func (s *Local) WarnAbout(ctx context.Context, state *fsm.State, r auth.Revocation, viewer auth.Identity) {
 	report, what, mode := auth.ReportOf(ctx), scopeOf(state, r), clustersettings.AuthOf(state)
 	available := mode.Consistency == clustersettings.Available

@@ -72,7 +72,7 @@ func New(core *auth.Core, c Config) *Local {
 		ServiceURL: s.serviceURLFor,
 	})
 	local := &Local{s}
-	core.SetProtection(local)
+	core.SetWarner(local) // here, so that no node can have guards without the warnings about them
 	return local
 }
 

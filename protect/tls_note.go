@@ -30,7 +30,7 @@ func guardAccountRevokedBy(state *fsm.State, c fsm.Command) string {
 	return ""
 }
 
-// NoteCertificates implements Protection. It adds a service to the request's Note if a revoked credential
+// NoteCertificates implements auth.Warner. It adds a service to the request's Note if a revoked credential
 // may have obtained its certificates.
 func (s *Local) NoteCertificates(ctx context.Context, state *fsm.State, c fsm.Command, code fsm.Code) {
 	r := auth.ReportOf(ctx)

@@ -11,7 +11,7 @@
 //	purge    the leader's job that drops expired records
 //
 // A room issues, lists and revokes credentials. It never verifies one, because package auth does that for every kind.
-// The store knows nothing of HTTP, Raft, guards or gateways. Its only link to protected services is [Protection].
+// The store knows nothing of HTTP, Raft, guards or gateways. It asks about services through [Protection].
 package store
 
 import (
@@ -38,7 +38,7 @@ type Config struct {
 	Protection Protection
 }
 
-// Protection is all that the store asks about the services that Jeton protects. Package protect implements it.
+// Protection is all that the rooms and the purge ask about the services that Jeton protects. Package protect implements it.
 type Protection interface {
 	oauth.Services
 	records.Callers

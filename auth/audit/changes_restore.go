@@ -11,7 +11,7 @@ var restoreVerbs = map[string]string{
 	fsm.Dropped: "deleted", fsm.Narrowed: "narrowed", fsm.Overwritten: "overwrote", fsm.Returned: "brought back",
 }
 
-// searchedKinds are the kinds of records that an Query can name.
+// searchedKinds are the kinds of records that a Query can name.
 var searchedKinds = []string{fsm.KindServiceToken, fsm.KindTrust, fsm.KindServiceAccount, fsm.KindUser, "person", fsm.ServiceKind}
 
 // RestoredBy returns what a command has restored. The states are nil if this node did not see the command being applied.

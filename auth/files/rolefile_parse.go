@@ -32,11 +32,11 @@ var (
 	errOneRole  = errors.New("does not begin a role: `name:` with the privileges below it is expected")
 	errNoObject = errors.New("has no privileges below it; write {} for a role without any")
 
-	// ErrReservedRole marks an RoleError of a role with the name of a reserved role, which the
+	// ErrReservedRole marks a RoleError of a role with the name of a reserved role, which the
 	// file cannot change.
 	ErrReservedRole = errors.New("is reserved, so its definition in the file is ignored")
 
-	// ErrDuplicateRole marks an RoleError of a role that replaces an earlier definition.
+	// ErrDuplicateRole marks a RoleError of a role that replaces an earlier definition.
 	ErrDuplicateRole = errors.New("is defined again")
 )
 

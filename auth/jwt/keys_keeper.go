@@ -36,7 +36,7 @@ const (
 	maxFetchError    = 1000 // bytes
 )
 
-// KeySource is drop.KeySource.
+// KeySource is what KeepKeys needs from the node.
 type KeySource struct {
 	Fetch func(context.Context, trust.Issuer) ([]byte, error)
 	Leads func() bool

@@ -65,7 +65,7 @@ func (r *DiskReserve) measure(dir string) DiskReading {
 	return DiskReading{Disk: r.Machine.Disk(dir), snapshot: r.snapshot.Load()}
 }
 
-// Check returns an *DiskError if a disk with Raft's files is too full for the use.
+// Check returns a *DiskError if a disk with Raft's files is too full for the use.
 func (r *DiskReserve) Check(use DiskUse) error {
 	if full, lacks := r.raftLacks(use, 0); lacks {
 		return full.nearlyFull(r.Node)
@@ -73,7 +73,7 @@ func (r *DiskReserve) Check(use DiskUse) error {
 	return nil
 }
 
-// CheckWrite returns an *DiskError if a write of that size into dir would leave too little room on a disk of
+// CheckWrite returns a *DiskError if a write of that size into dir would leave too little room on a disk of
 // path.data. No portable call tells whether two directories share a disk, so the write is refused only if both
 // directories lack room.
 func (r *DiskReserve) CheckWrite(use DiskUse, dir string, size int) error {

@@ -33,7 +33,7 @@ func (r *DiskReserve) NoteSnapshot(failure error) {
 	}
 }
 
-// CheckEdit returns an *DiskError if the disk is too full for ForChanges, and the latest snapshot has failed. It does not
+// CheckEdit returns a *DiskError if the disk is too full for ForChanges, and the latest snapshot has failed. It does not
 // wait for further failures, because a flood of edits could take the reserve meanwhile.
 func (r *DiskReserve) CheckEdit() error {
 	if r == nil || r.failed.Load() == nil {

@@ -13,7 +13,7 @@ type MemoryError struct{ message string }
 
 func (e *MemoryError) Error() string { return e.message }
 
-// Refusal returns an *MemoryError. instead says what the caller can do without more memory. The error names no namespace,
+// Refusal returns a *MemoryError. instead says what the caller can do without more memory. The error names no namespace,
 // because a team may get it.
 func (r MemoryReading) Refusal(instead string) error {
 	return &MemoryError{fmt.Sprintf("the memory of %s is nearly full: the cluster's state takes %s of its %s, and nothing was changed; %s, or ask an administrator to %s",

@@ -146,7 +146,7 @@ func (r Requirement) Has(name string) bool {
 	return slices.ContainsFunc(r, func(p Parameter) bool { return p.Name == name })
 }
 
-// Vet returns an *RequirementError for a value that nobody can match. A node ignores such a value, so that the
+// Vet returns a *RequirementError for a value that nobody can match. A node ignores such a value, so that the
 // others in its list still count.
 func (r Requirement) Vet() error {
 	for _, p := range r {

@@ -1,4 +1,4 @@
-// Package cluster knows the guards and proxies of a cluster. Each node keeps in memory what they report to it, and a
+// Package fleet knows the guards and proxies of a cluster. Each node keeps in memory what they report to it, and a
 // list merges that with the replicated rows of outages and the markers of guarded services. docs/operate/fleet.md
 // describes what users see.
 package fleet

@@ -88,11 +88,19 @@ func (o *Service) IntrospectToken(ctx context.Context, who auth.Identity, presen
 	return owner, true, nil
 }
 
-// notRevokedHere says why RevokeToken does not revoke a kind of credential.
-var notRevokedHere = map[token.Kind]string{
-	token.KindImported: "an imported key is not revoked here: use `jeton token revoke --value-file`",
-	token.KindService:  "a service token is not revoked here: delete it with DELETE /_security/service/{namespace}/{service}/credential/token/{name}",
-	token.KindJWT:      "a platform's JWT cannot be revoked: delete or change the trust that admits it",
+// whyNotRevoked says why RevokeToken does not revoke a kind of credential, or returns "".
+func whyNotRevoked(kind token.Kind) string {
+	switch kind {
+	case token.KindImported:
+		return "an imported key is not revoked here: use `jeton token revoke --value-file`"
+	case token.KindService:
+		return "a service token is not revoked here: delete it with DELETE /_security/service/{namespace}/{service}/credential/token/{name}"
+	case token.KindJWT:
+		return "a platform's JWT cannot be revoked: delete or change the trust that admits it"
+	case token.KindAccess, token.KindFile, token.KindRefresh, token.KindSession, token.KindJoin, token.KindEnrollment:
+		// Of these, KindOf returns only the first. There is no default, so that the linter asks for a new kind.
+	}
+	return ""
 }
 
 // RevokeToken invalidates an access token, or a refresh token with all tokens of its grant.
@@ -111,7 +119,7 @@ func (o *Service) RevokeToken(ctx context.Context, who auth.Identity, presented 
 		return err
 	}
 	v := auth.ValueOf(presented, "")
-	if why := notRevokedHere[o.core.Directory.KindOf(state, v)]; why != "" {
+	if why := whyNotRevoked(o.core.Directory.KindOf(state, v)); why != "" {
 		return &GrantError{unsupportedTokenType, why}
 	}
 	t, ok := state.OAuthToken(v.OAuth.ID)

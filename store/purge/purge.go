@@ -10,8 +10,6 @@ import (
 	"jeton/store/oauth"
 )
 
-// This file drops expired records from the replicated state.
-
 const (
 	// maxPurged bounds the records of one log entry.
 	maxPurged = 500

@@ -10,12 +10,13 @@ import (
 	"jeton/auth"
 	"jeton/auth/stored"
 	"jeton/fsm"
+	"jeton/model/resource"
 	"jeton/model/trust"
 	"jeton/model/workload"
 )
 
 // issuerStore stores issuers.
-type issuerStore struct{ givesNothing }
+type issuerStore struct{}
 
 var errTooManyIssuers = &auth.ArgumentError{Reason: fmt.Sprintf("the cluster has %d issuers, the limit; delete one first", trust.MaxIssuers)}
 
@@ -65,6 +66,8 @@ func (issuerStore) refusal(c *change, code fsm.Code) error {
 		return nil
 	}
 }
+
+func (issuerStore) roles(resource.Settings) []string { return nil }
 
 func (issuerStore) feature(*change) string { return auth.FeatureIssuers }
 

@@ -49,16 +49,8 @@ func storeOf(kind *resource.Kind) store {
 	return genericStore{kind: kind}
 }
 
-// givesNothing is part of the stores whose records give no roles.
-type givesNothing struct{}
-
-func (givesNothing) roles(resource.Settings) []string { return nil }
-
 // genericStore stores each record as an fsm.Record.
-type genericStore struct {
-	givesNothing
-	kind *resource.Kind
-}
+type genericStore struct{ kind *resource.Kind }
 
 func (g genericStore) roles(settings resource.Settings) []string {
 	return g.kind.GrantedRoles(settings)

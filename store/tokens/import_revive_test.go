@@ -13,7 +13,7 @@ import (
 	"jeton/model/keyfile"
 )
 
-// expectRevival compares the result of an import with --revive like expectImport.
+// expectRevival compares the result of an import with --revive like ExpectImport.
 func expectRevival(t *testing.T, n *storetest.Node, who auth.Identity, want string, key keyfile.Key) {
 	t.Helper()
 	r, err := n.ImportKeys(t.Context(), who, keyfile.Request{Keys: []keyfile.Key{key}, Revive: true})

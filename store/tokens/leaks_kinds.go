@@ -31,9 +31,10 @@ func (s *Service) findByKind(state *fsm.State, kind token.Kind, v auth.Value, vi
 		return s.findOAuthToken(state, v)
 	case token.KindJWT:
 		return s.findJWT(state, v, visible)
-	default:
-		return s.findSingleUse(state, v)
+	case token.KindFile, token.KindRefresh, token.KindSession, token.KindJoin, token.KindEnrollment:
+		// KindOf never returns these. There is no default, so that the linter asks for a new kind.
 	}
+	return s.findSingleUse(state, v)
 }
 
 func (s *Service) findServiceToken(state *fsm.State, v auth.Value) found {

@@ -7,12 +7,13 @@ apidiff=$("$go" -C tools/lint tool -n apidiff)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# A type such as token.Secret may move to a different directory, because the manual's programs do not import
-# its package. The names of the package and of the type must stay.
+# node/settings has types from two packages that have moved since 0.9.0. No program of the manual imports them.
+# Remove this with the next release.
 without_moves() {
 	awk '{
 		change = $0
-		gsub(/jeton\/([a-z]+\/)+/, "", change)
+		gsub(/jeton\/security\/token/, "jeton/model/token", change)
+		gsub(/jeton\/internal\/oidc/, "jeton/auth/oidc", change)
 		if (sub(/^[^:]*: changed from /, "", change) && split(change, types, " to ") == 2 && types[1] == types[2]) next
 		print
 	}'

@@ -25,7 +25,7 @@ import (
 type ending func(s *stage) (held, func())
 
 // endings lists every way in which each kind of credential becomes invalid. The keys are the types
-// in package security that implement its interface credential.
+// in package auth that implement its interface Credential.
 var endings = map[string]map[string]ending{
 	"serviceTokenCredential": {
 		"deleted":          onServiceToken(http.MethodDelete, "/credential/token/t", ""),
@@ -142,8 +142,8 @@ var endings = map[string]map[string]ending{
 		},
 	},
 	// It stands for the other kinds in a guard's open requests, so their endings cover it.
-	"basis": {},
-	// No node can create one. security/firstrelease_test.go stores and ends them.
+	"Basis": {},
+	// No node can create one. auth/credential_firstrelease_test.go stores and ends them.
 	"unboundCredential": {},
 	"fileTokenCredential": {
 		"deleted": func(s *stage) (held, func()) {
@@ -198,12 +198,12 @@ func TestEveryCredentialEndsAtEveryEntranceOfEveryNode(t *testing.T) {
 }
 
 func TestEveryKindOfCredentialIsInTheConformanceTest(t *testing.T) {
-	files, err := filepath.Glob("../../../security/*.go")
+	files, err := filepath.Glob("../../../auth/*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var kinds []string
-	method := regexp.MustCompile(`(?m)^func \((?:\w+ )?\*?(\w+)\) identify\((?:\w+ )?\*directory,`)
+	method := regexp.MustCompile(`(?m)^func \((?:\w+ )?\*?(\w+)\) identify\((?:\w+ )?\*Directory,`)
 	for _, file := range files {
 		source, err := os.ReadFile(file)
 		if err != nil {
@@ -215,7 +215,7 @@ func TestEveryKindOfCredentialIsInTheConformanceTest(t *testing.T) {
 	}
 	slices.Sort(kinds)
 	if tested := slices.Sorted(maps.Keys(endings)); !slices.Equal(kinds, tested) {
-		t.Errorf("package security has the kinds %v, but endings has %v: list how each kind becomes invalid", kinds, tested)
+		t.Errorf("package auth has the kinds %v, but endings has %v: list how each kind becomes invalid", kinds, tested)
 	}
 }
 

@@ -133,6 +133,27 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 	}
 }
 
+// These two permissions check no privilege, so an operation must not help itself to them.
+func TestOnlyConstructorsActAsTheNodeAndOnlyHoldersNeedNoPrivilege(t *testing.T) {
+	allowed := map[string][]string{"AsNode": {"New", "NewJob"}, "AsHolder": {"AuthorizeOwn", "refuseEnrollment"}}
+	seen := map[string]bool{}
+	for _, dir := range features(t) {
+		functions(t, dir, func(f *ast.FuncDecl) {
+			ast.Inspect(f, func(n ast.Node) bool {
+				if use, is := n.(*ast.SelectorExpr); is && allowed[use.Sel.Name] != nil {
+					if seen[use.Sel.Name] = true; !slices.Contains(allowed[use.Sel.Name], f.Name.Name) {
+						t.Errorf("%s in %s uses %s, which belongs in %v: propose with the result of AuthorizeChange", f.Name.Name, dir, use.Sel.Name, allowed[use.Sel.Name])
+					}
+				}
+				return true
+			})
+		})
+	}
+	if len(seen) != len(allowed) {
+		t.Errorf("of %v only %v were found: have they other names now?", allowed, seen)
+	}
+}
+
 func dotted(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.Ident:

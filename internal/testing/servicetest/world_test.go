@@ -45,7 +45,7 @@ func oneNode(t *testing.T) *node {
 
 // services returns all that handlers get.
 func (n *node) services() []any {
-	all := []any{n.Core.Service, n.Protect, n.Ops}
+	all := []any{n.Service, n.Protect, n.Ops}
 	for _, room := range reflect.ValueOf(*n.Store).Fields() {
 		all = append(all, room.Interface())
 	}

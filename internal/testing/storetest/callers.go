@@ -13,18 +13,22 @@ import (
 	"jeton/model/token"
 )
 
+// Basic returns the Authorization header for a password.
 func Basic(name, password string) string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(name+":"+password))
 }
 
+// Bearer returns the Authorization header for a service token with that secret.
 func Bearer(account, name, secret string) string {
 	namespace, service, _ := strings.Cut(account, "/")
 	b := token.Bearer{Namespace: namespace, Service: service, Name: name, Secret: token.SecretFrom(secret)}
 	return "Bearer " + b.Encode()
 }
 
+// Presented returns the Authorization header for a service token.
 func Presented(b token.Bearer) string { return "Bearer " + b.Encode() }
 
+// BadToken returns the refusal of a service token.
 func BadToken(account, name string) *auth.AuthenticationError {
 	return &auth.AuthenticationError{Kind: auth.BadServiceToken, Principal: account, TokenName: name}
 }
@@ -39,6 +43,7 @@ func (n *Node) ExpectAccepted(authorization string) auth.Identity {
 	return who
 }
 
+// ExpectRefused checks that the node refuses an Authorization header with that error.
 func (n *Node) ExpectRefused(authorization string, want *auth.AuthenticationError) {
 	n.World.T.Helper()
 	who, err := n.Authenticate(n.World.T.Context(), authorization, "")
@@ -64,6 +69,7 @@ func superuser() auth.Identity {
 	})
 }
 
+// FleetServer returns the identity of the account Fleet.
 func FleetServer(t testing.TB) auth.Identity {
 	t.Helper()
 	who, ok := new(auth.Directory).Account(nil, Fleet)

@@ -26,6 +26,7 @@ func ExpectIdentity(t *testing.T, got, want auth.Identity) {
 	}
 }
 
+// ExpectPermitted fails the test for any error.
 func ExpectPermitted(t *testing.T, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
@@ -33,6 +34,7 @@ func ExpectPermitted(t *testing.T, errs ...error) {
 	}
 }
 
+// ExpectOutside checks that err refuses a request because the caller's delegation does not cover it.
 func ExpectOutside(t *testing.T, err error, reason string) {
 	t.Helper()
 	if refused, ok := errors.AsType[*auth.PermissionError](err); !ok || !strings.Contains(refused.Outside, reason) {
@@ -40,6 +42,7 @@ func ExpectOutside(t *testing.T, err error, reason string) {
 	}
 }
 
+// ExpectCode checks that err is a *oauth.GrantError with that code, and with that text in its description.
 func ExpectCode(t testing.TB, err error, code, description string) {
 	t.Helper()
 	if e, ok := errors.AsType[*oauth.GrantError](err); !ok || e.Code != code || !strings.Contains(e.Description, description) {
@@ -47,11 +50,12 @@ func ExpectCode(t testing.TB, err error, code, description string) {
 	}
 }
 
+// IsPermissionError reports whether err is a *auth.PermissionError that nothing wraps.
 func IsPermissionError(err error) bool {
-	_, ok := err.(*auth.PermissionError)
-	return ok
+	return reflect.TypeOf(err) == reflect.TypeFor[*auth.PermissionError]()
 }
 
+// Eventually waits for a condition.
 func (n *Node) Eventually(condition func() bool) {
 	n.World.T.Helper()
 	testkit.Eventually(n.World.T, "the condition", condition)
@@ -92,6 +96,7 @@ func InvalidWith(reasons ...string) *auth.ValidationError {
 	return &auth.ValidationError{Reasons: reasons}
 }
 
+// Second returns the error of a call with two results.
 func Second[T any](_ T, err error) error { return err }
 
 func (n *Node) NoError(err error) {

@@ -1,5 +1,10 @@
 // Package storetest runs the token store on a simulated cluster, for tests. It links neither protect nor ops, so the
 // store's tests show that it works alone. Package servicetest adds the other features.
+//
+//	n := storetest.OneNode(t)
+//	bearer := storetest.Presented(n.CreateToken("token1"))
+//	n.World.Later(time.Hour) // the clock stands still otherwise
+//	n.ExpectAccepted(bearer)
 package storetest
 
 import (
@@ -41,6 +46,6 @@ type features struct {
 // Reopen builds the node's store again with different settings, and returns it.
 func (n *Node) Reopen(c store.Config) *store.Store {
 	s := store.New(n.Core, c)
-	n.features = features{n.Core, n.Core.Service, s.Tokens, s.OAuth, s.Users, s.Records, s.Trusts, s.SSO, purge.NewJob(n.Core, c.Protection)}
+	n.features = features{n.Core, n.Service, s.Tokens, s.OAuth, s.Users, s.Records, s.Trusts, s.SSO, purge.NewJob(n.Core, c.Protection)}
 	return s
 }

@@ -51,11 +51,13 @@ func (n *Node) Occupy() (release func()) {
 	}
 }
 
+// WaitingForHashes counts the requests that wait for a slow hash.
 func (n *Node) WaitingForHashes() int {
 	waiting, _ := n.Verifier.Load()
 	return waiting
 }
 
+// WrongSecrets counts the wrong secrets that the node remembers.
 func (n *Node) WrongSecrets() int {
 	_, wrong := n.Verifier.Load()
 	return wrong
@@ -76,6 +78,7 @@ func slowHash(t testing.TB, secret token.Secret) token.Hash {
 	return h
 }
 
+// Cheapest returns the slow hash that takes the least time.
 func Cheapest(t testing.TB) token.Algorithm { return Algorithm(t, "pbkdf2_1000") }
 
 func Algorithm(t testing.TB, name string) token.Algorithm {

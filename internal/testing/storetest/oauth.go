@@ -38,6 +38,7 @@ func TokenNodes(t testing.TB, count int) []*Node {
 	return nodes
 }
 
+// TokenNode is TokenNodes for one node.
 func TokenNode(t testing.TB) *Node {
 	t.Helper()
 	return TokenNodes(t, 1)[0]
@@ -73,6 +74,7 @@ func (n *Node) Grant(who auth.Identity, r oauth.TokenRequest) oauth.IssuedToken 
 	return i
 }
 
+// Keep has the secrets of an issued token looked for in the logs.
 func (w *World) Keep(i oauth.IssuedToken) {
 	w.Secret(i.AccessToken)
 	if i.RefreshToken != "" {
@@ -80,6 +82,7 @@ func (w *World) Keep(i oauth.IssuedToken) {
 	}
 }
 
+// AccessOf returns the Authorization header for an access token.
 func AccessOf(i oauth.IssuedToken) string { return "Bearer " + i.AccessToken }
 
 var (
@@ -144,6 +147,7 @@ func (n *Node) AccessFor(b token.Bearer) oauth.IssuedToken {
 	return i
 }
 
+// Introspect introspects a token as a caller without privileges.
 func (n *Node) Introspect(text string) (auth.Identity, bool) {
 	n.World.T.Helper()
 	who, active, err := n.IntrospectToken(n.World.T.Context(), Nobody, token.SecretFrom(text))
@@ -171,6 +175,7 @@ func (n *Node) WorkerWithRoles(roles []string) auth.Identity {
 	return n.ExpectAccepted(Presented(n.CreateOwn("", tokens.TokenOptions{Roles: roles})))
 }
 
+// LimitedAccess creates an access token at the standard endpoint.
 func (n *Node) LimitedAccess(who auth.Identity, r oauth.AccessRequest) oauth.IssuedToken {
 	n.World.T.Helper()
 	i, err := n.CreateAccessTokenFor(n.World.T.Context(), who, r)

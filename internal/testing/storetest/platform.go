@@ -37,6 +37,7 @@ func PlatformOf(n *Node, name, url string) *Platform {
 	return p
 }
 
+// GitHub returns a platform that a new cluster of one node has as an issuer.
 func GitHub(t testing.TB) *Platform {
 	return PlatformOf(OneNode(t), "github", "https://github.example")
 }
@@ -48,6 +49,7 @@ func (p *Platform) Apply(c fsm.Command) {
 	}
 }
 
+// Account puts an account with the roles read and write.
 func (p *Platform) Account(name string, disabled bool) {
 	p.Apply(&fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: name, Roles: []string{"read", "write"}, Disabled: disabled}})
 }
@@ -63,6 +65,7 @@ func (p *Platform) Publish(jwks []byte) {
 	}})
 }
 
+// Stored returns the records of a key set.
 func (p *Platform) Stored(jwks []byte) (stored []fsm.IssuerKey) {
 	keys, _, err := workload.ParseKeySet(jwks)
 	if err != nil {
@@ -84,10 +87,12 @@ func (p *Platform) Trust(t fsm.Trust, conditions ...string) {
 	p.Apply(&fsm.PutTrust{Trust: t})
 }
 
+// SignNow returns a JWT with these claims that is valid at the world's time.
 func (p *Platform) SignNow(claims testissuer.Claims) string {
 	return p.Sign(claims.At(p.Node.World.Now))
 }
 
+// Job returns the claims of a GitHub job.
 func (p *Platform) Job() testissuer.Claims { return p.GitHub(ClusterURL).At(p.Node.World.Now) }
 
 // AtGateway returns who the JWT passes as, or why it is refused.
@@ -99,14 +104,17 @@ func (p *Platform) AtGateway(jwt string, gateway auth.GatewayRequirement) string
 	return who.Username + " " + who.Workload.Trust
 }
 
+// AsBearer authenticates a bearer token.
 func (n *Node) AsBearer(value string) (auth.Identity, error) {
 	return n.Authenticate(n.World.T.Context(), "Bearer "+value, "")
 }
 
+// Exchange exchanges a JWT for an access token.
 func (n *Node) Exchange(jwt, account string, scope ...string) (oauth.IssuedToken, error) {
 	return n.ExchangeJWT(n.World.T.Context(), auth.Assertion{JWT: n.World.Secret(jwt), Account: account}, oauth.AccessRequest{Scope: scope})
 }
 
+// AccessTokenFor is Exchange for a JWT that must be accepted.
 func (n *Node) AccessTokenFor(jwt, account string, scope ...string) string {
 	n.World.T.Helper()
 	issued, err := n.Exchange(jwt, account, scope...)
@@ -116,6 +124,7 @@ func (n *Node) AccessTokenFor(jwt, account string, scope ...string) string {
 	return issued.AccessToken
 }
 
+// ExpectRefusal checks that err refuses a credential with that text.
 func ExpectRefusal(t testing.TB, err error, want string) string {
 	t.Helper()
 	if _, ok := errors.AsType[*auth.AuthenticationError](err); !ok || !strings.Contains(err.Error(), want) {

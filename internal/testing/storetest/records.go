@@ -24,10 +24,12 @@ func (n *Node) PutWorker(enabled bool, roles ...string) (created bool) {
 	return created
 }
 
+// Requires returns a gateway's requirement with one condition.
 func Requires(kind auth.GatewayConditionKind, values ...string) auth.GatewayRequirement {
 	return auth.GatewayRequirement{Conditions: []auth.GatewayCondition{{Kind: kind, Values: values}}}
 }
 
+// Numbered formats the first count numbers.
 func Numbered(format string, count int) (names []string) {
 	for i := range count {
 		names = append(names, fmt.Sprintf(format, i))
@@ -35,6 +37,7 @@ func Numbered(format string, count int) (names []string) {
 	return names
 }
 
+// DryRun begins a rehearsal.
 func (n *Node) DryRun(who auth.Identity) *records.Rehearsal {
 	n.World.T.Helper()
 	r, err := n.Rehearse(n.World.T.Context(), who)
@@ -46,6 +49,7 @@ func (n *Node) DryRun(who auth.Identity) *records.Rehearsal {
 
 const OrdersName = "shop/orders"
 
+// ServiceSettings parses the JSON of a service.
 func ServiceSettings(t testing.TB, text string) *service.Service {
 	t.Helper()
 	settings := &service.Service{Mode: service.Enforce}
@@ -55,11 +59,13 @@ func ServiceSettings(t testing.TB, text string) *service.Service {
 	return settings
 }
 
+// ServiceAs puts a service as that caller.
 func (n *Node) ServiceAs(who auth.Identity, name, text string) error {
 	_, _, err := n.Put(n.World.T.Context(), who, resource.Services, resource.Services.Split(name), ServiceSettings(n.World.T, text))
 	return err
 }
 
+// PutService puts a service as the superuser.
 func (n *Node) PutService(name, text string) {
 	n.World.T.Helper()
 	if err := n.ServiceAs(Elastic, name, text); err != nil {
@@ -73,6 +79,7 @@ func (n *Node) StoreService(name, settings string) {
 	n.Propose(&fsm.PutRecord{Record: fsm.Record{Kind: fsm.ServiceKind, Name: name, Fields: fsm.Fields{Level: fsm.GenericLevel, JSON: []byte(settings)}}})
 }
 
+// PutOrdersAt puts a service with that url, which admits every account.
 func (n *Node) PutOrdersAt(url string) {
 	n.World.T.Helper()
 	n.PutService(OrdersName, `{"url": "`+url+`", "allow": {"all": {"accounts": ["*/*"]}}}`)

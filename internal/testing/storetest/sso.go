@@ -21,6 +21,7 @@ var (
 	}()
 )
 
+// ClaimsOf returns what the provider says about a person.
 func ClaimsOf(name string, groups ...string) person.Claims {
 	return person.Claims{Issuer: "https://id.example", Subject: "1", Realm: "corp", Name: name, Groups: groups, GroupsKnown: true}
 }
@@ -59,6 +60,7 @@ func (n *Node) SessionOf(claims person.Claims) token.Secret {
 	return n.World.Secret(issued.AccessToken)
 }
 
+// HolderOf authenticates a session.
 func (n *Node) HolderOf(session token.Secret) (auth.Identity, error) {
 	return n.Authenticate(n.NewRequest(), "Bearer "+session.Reveal(), "")
 }

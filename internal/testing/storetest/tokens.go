@@ -17,6 +17,7 @@ import (
 
 const OldKey = "sk_old_4f9a1c0b7d2e83a65b10"
 
+// KeyOf returns a row of an import.
 func KeyOf(account, name, value string) keyfile.Key {
 	return keyfile.Key{Account: account, Name: name, SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(value)))}
 }
@@ -58,10 +59,12 @@ func (n *Node) CredentialsOf(principal string) map[string]tokens.TokenInfo {
 	return tokens
 }
 
+// TryCreate creates a token as the superuser, and returns any error.
 func (n *Node) TryCreate(namespace, service, name string) (tokens.CreatedToken, error) {
 	return n.CreateServiceToken(n.World.T.Context(), Elastic, namespace, service, name, tokens.TokenOptions{})
 }
 
+// ExpectDeleted deletes a token of a built-in account, and checks whether it existed.
 func (n *Node) ExpectDeleted(service, name string, want bool) {
 	n.World.T.Helper()
 	found, err := n.DeleteServiceToken(n.World.T.Context(), Elastic, "elastic", service, name)

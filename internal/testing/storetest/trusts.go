@@ -21,6 +21,7 @@ func (n *Node) WithIssuer() *Node {
 	return n
 }
 
+// StoreIssuer puts an issuer as the superuser.
 func (n *Node) StoreIssuer(name string, settings trust.Issuer) (created bool) {
 	n.World.T.Helper()
 	created, _, err := n.PutIssuer(n.World.T.Context(), Elastic, name, settings)
@@ -30,6 +31,7 @@ func (n *Node) StoreIssuer(name string, settings trust.Issuer) (created bool) {
 	return created
 }
 
+// ShownIssuer returns an issuer as listings show it.
 func (n *Node) ShownIssuer(name string) trust.IssuerInfo {
 	n.World.T.Helper()
 	list, err := n.Issuers(n.World.T.Context(), Elastic, trusts.IssuerFilter{Name: name})

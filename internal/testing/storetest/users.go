@@ -44,6 +44,7 @@ func Descriptor(t testing.TB, text string) account.Descriptor {
 	return d
 }
 
+// StoreRole puts a role from its JSON as the superuser.
 func (n *Node) StoreRole(name, text string) (created bool) {
 	n.World.T.Helper()
 	created, err := n.PutRole(n.World.T.Context(), Elastic, name, Descriptor(n.World.T, text))
@@ -53,6 +54,7 @@ func (n *Node) StoreRole(name, text string) (created bool) {
 	return created
 }
 
+// BadUser returns the refusal of a password.
 func BadUser(name string) *auth.AuthenticationError {
 	return &auth.AuthenticationError{Kind: auth.BadUser, Principal: name}
 }

@@ -32,6 +32,7 @@ type Node struct {
 	path      string // of its service_tokens
 }
 
+// NewWorld returns a world without nodes.
 func NewWorld(t testing.TB) *World { return &World{clustertest.New(t)} }
 
 // AddNode adds a node whose file has these lines. The first node is the leader.
@@ -200,6 +201,7 @@ func (n *Node) Meanwhile(c fsm.Command) {
 	}
 }
 
+// RecordUses records the pending uses of credentials.
 func (n *Node) RecordUses() {
 	n.World.T.Helper()
 	if err := n.NoteUses(n.World.T.Context()); err != nil {
@@ -207,6 +209,7 @@ func (n *Node) RecordUses() {
 	}
 }
 
+// PurgeStep runs the purge once.
 func (n *Node) PurgeStep() (more bool) {
 	n.World.T.Helper()
 	more, err := n.Purge(n.World.T.Context())

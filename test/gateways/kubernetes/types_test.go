@@ -1,4 +1,4 @@
-// Package node checks the manifests for Kubernetes' gateways against these projects' own
+// Package kubernetes checks the manifests for Kubernetes' gateways against these projects' own
 // types. It is a module of its own, because the types take minutes to compile.
 package kubernetes
 

@@ -9,10 +9,10 @@ import (
 	"jeton/model/service"
 )
 
-// Protection is all that the proposer knows about the services that Jeton protects. A service may choose to keep
+// Warner is all that the proposer knows about the services that Jeton protects. A service may choose to keep
 // admitting its callers in an outage, so the response to a revocation must name the services at which it may not hold
 // yet. Package protect implements it.
-type Protection interface {
+type Warner interface {
 	// NoteCertificates adds to the request's Report the services whose certificates outlast a revoking command.
 	NoteCertificates(ctx context.Context, state *fsm.State, c fsm.Command, code fsm.Code)
 	// WarnAbout adds to the request's Report the services at which a revocation may not hold yet. It names only
@@ -32,15 +32,15 @@ type Revocation struct {
 	Confirmation peer.Confirmation // zero if there was nothing to revoke
 }
 
-// SetProtection connects the services that this node protects. Call it before the node serves a request.
-func (s *Core) SetProtection(p Protection) { s.proposer.protection = p }
+// SetWarner connects the services that this node protects. Call it before the node serves a request.
+func (s *Core) SetWarner(w Warner) { s.proposer.warner = w }
 
-// noProtection is Protection for a store that protects nothing.
-type noProtection struct{}
+// noWarner is Warner for a store that protects nothing.
+type noWarner struct{}
 
-func (noProtection) NoteCertificates(context.Context, *fsm.State, fsm.Command, fsm.Code) {}
+func (noWarner) NoteCertificates(context.Context, *fsm.State, fsm.Command, fsm.Code) {}
 
-func (noProtection) WarnAbout(context.Context, *fsm.State, Revocation, Identity) {}
+func (noWarner) WarnAbout(context.Context, *fsm.State, Revocation, Identity) {}
 
 // warnAbout adds to the request's report where a revocation may not hold yet.
 func (p *proposer) warnAbout(ctx context.Context, perm Permission, r Revocation) error {
@@ -55,6 +55,6 @@ func (p *proposer) warnAbout(ctx context.Context, perm Permission, r Revocation)
 	if mode := clustersettings.AuthOf(state); mode.Consistency == clustersettings.Available && r.Confirmation.Confirmed != r.Confirmation.Members {
 		report.MayStillAdmit(service.OtherServices, p.directory.now().Add(mode.MaxAge).UnixMilli())
 	}
-	p.protection.WarnAbout(ctx, state, r, perm.viewer())
+	p.warner.WarnAbout(ctx, state, r, perm.viewer())
 	return nil
 }
