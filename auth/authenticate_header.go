@@ -15,7 +15,7 @@ import (
 const maxCredential = 8 << 10
 
 // presentation is what a caller has sent to a route. Routes differ in where they read it. What kind of
-// value it is, only the table in credential_kinds.go decides.
+// value it is, only the table in authenticate_kinds.go decides.
 type presentation struct {
 	Value
 	use jwtUse

@@ -10,8 +10,8 @@
 //
 // The name of a file begins with its job:
 //
-//	authenticate  reads what a caller has presented, and finds the cause of a refusal
-//	credential    judges one kind of credential; credential_kinds.go has the table of kinds
+//	authenticate  reads what a caller has presented, by the table in authenticate_kinds.go
+//	credential    judges one kind of credential, with one file for each kind
 //	identity      says what features may know about a caller
 //	directory     finds users, accounts, roles, people and issuers' keys
 //	authorize     checks privileges, delegations and budgets

@@ -80,7 +80,7 @@ var questions = []question{
 		callOrders(w)
 		return "apply -f " + testkit.TempFile(w.T, "services: {shop/orders: {}}")
 	}},
-	{"fleet/removal.go ConfirmRemoval", "may cut off guards or proxies", "", func(commandtest.Operator) string { return "node remove node2" }},
+	{"cluster/fleet_removal.go ConfirmRemoval", "may cut off guards or proxies", "", func(commandtest.Operator) string { return "node remove node2" }},
 	// Replacing roots that may be stolen.
 	{"record/service_roots.go confirmRotation", "Replace all roots?", "", func(commandtest.Operator) string { return "service rotate-roots" }},
 }

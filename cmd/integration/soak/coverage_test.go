@@ -119,7 +119,7 @@ func checkDrawn(t *testing.T, seen map[string]bool) {
 	for _, match := range regexp.MustCompile(`(?m)^\t\{"(\w+)", `).FindAllStringSubmatch(testkit.ReadFile(t, root+"/fsm/commands.go"), -1) {
 		all = append(all, match[1])
 	}
-	files, _ := filepath.Glob(root + "/security/credential_*.go") // the pattern is valid
+	files, _ := filepath.Glob(root + "/auth/credential_*.go") // the pattern is valid
 	for _, file := range slices.DeleteFunc(files, func(file string) bool { return strings.HasSuffix(file, "_test.go") }) {
 		kind := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(file), "credential_"), ".go")
 		all, seen[kind] = append(all, kind), seen[fmt.Sprintf("%T", credentialKinds[kind])]

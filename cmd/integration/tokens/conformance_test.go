@@ -143,7 +143,7 @@ var endings = map[string]map[string]ending{
 	},
 	// It stands for the other kinds in a guard's open requests, so their endings cover it.
 	"Basis": {},
-	// No node can create one. auth/credential_firstrelease_test.go stores and ends them.
+	// No node can create one. auth/credential_unbound_test.go stores and ends them.
 	"unboundCredential": {},
 	"fileTokenCredential": {
 		"deleted": func(s *stage) (held, func()) {
