@@ -25,11 +25,14 @@ type sweepStory struct {
 	voters, peers []string
 	steps         []sweepStep
 	wantEnd       func(*diskNode) // after a last restart
+	onlyBolt      bool
 }
 
 var (
 	snapshotStep = sweepStep{"snapshot and compact", func(n *diskNode) bool { return n.snapshot(within(n.t, 2*time.Second)) == nil }}
 	restartStep  = sweepStep{"restart", (*diskNode).restart}
+	// The node crashes before this step, so its start finds entries in the journal.
+	afterCrashStep = sweepStep{"start after a crash", (*diskNode).restart}
 )
 
 func followerStory() sweepStory {
@@ -41,6 +44,7 @@ func followerStory() sweepStory {
 			{"append", func(n *diskNode) bool { return n.Accepts(2, at(1, 1), 1, entriesOf(2, 2, 9)...) }},
 			{"vote", func(n *diskNode) bool { return n.VotesFor("a", 3, at(9, 2)) }},
 			{"truncate", func(n *diskNode) bool { return n.Accepts(4, at(3, 2), 3, entriesOf(4, 4, 5)...) }},
+			afterCrashStep,
 			{"append a fourth voter", func(n *diskNode) bool { return n.Accepts(4, at(5, 4), 5, fourVoters) }},
 			snapshotStep,
 			{"append the next leader's entry", func(n *diskNode) bool {
@@ -66,7 +70,11 @@ func leaderStory(voters ...string) sweepStory {
 		steps: []sweepStep{
 			{"lead", func(n *diskNode) bool { return n.commitsAll("first") }},
 			{"commit", func(n *diskNode) bool { return n.commitsAll("second", "third") }},
-			snapshotStep,
+			// The compaction makes the log's file grow. If it cannot be mapped, the node restarts, and has nothing to
+			// save until it leads again.
+			{snapshotStep.name, func(n *diskNode) bool {
+				return n.leadsAnd(func() raft.Future { return n.raft.Barrier(0) }) && snapshotStep.do(n)
+			}},
 			{"add a voter", func(n *diskNode) bool {
 				return n.leadsAnd(func() raft.Future { return n.raft.AddVoter("c", "c", 0, 0) }) && n.commitsAll("with c")
 			}},
@@ -86,8 +94,17 @@ func leaderStory(voters ...string) sweepStory {
 func TestNoFailedFileOperationMakesRaftAndItsFilesDiffer(t *testing.T) {
 	t.Parallel()
 	testkit.OnlyVirtual(t, "the sweep cannot wait until a node is idle")
-	for role, story := range map[string]sweepStory{"follower": followerStory(), "leader": leaderStory("self", "a", "b"), "lone node": leaderStory("self")} {
-		t.Run(role+", once", func(t *testing.T) { sweep(t, story, false) })
+	onlyBolt := followerStory()
+	onlyBolt.onlyBolt = true
+	for role, story := range map[string]sweepStory{
+		"follower": followerStory(), "leader": leaderStory("self", "a", "b"), "lone node": leaderStory("self"), "follower without a journal": onlyBolt,
+	} {
+		t.Run(role+", once", func(t *testing.T) {
+			if story.onlyBolt {
+				testkit.OnlyIn(t, testkit.Slow)
+			}
+			sweep(t, story, false)
+		})
 		t.Run(role+", lasting", func(t *testing.T) {
 			testkit.OnlyIn(t, testkit.Slow)
 			sweep(t, story, true)
@@ -144,8 +161,12 @@ func (c *sweepCase) run(t *testing.T) {
 	for _, id := range c.story.peers {
 		n.addPeer(id)
 	}
+	n.onlyBolt = c.story.onlyBolt
 	n.must(n.start())
 	for i, step := range c.story.steps {
+		if step.name == afterCrashStep.name {
+			n.crash()
+		}
 		if i == c.step && c.strike(n, step) {
 			continue
 		}

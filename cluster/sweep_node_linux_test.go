@@ -24,6 +24,7 @@ type diskNode struct {
 	*scripted // the latest run
 	dir       string
 	running   bool
+	onlyBolt  bool                  // as below feature level 18
 	fatal     atomic.Pointer[error] // why the latest run has ended
 	peers     map[*raft.Raft]*raft.InmemTransport
 	confirmed []string // ids of the commands that this node has acknowledged as the leader
@@ -80,6 +81,9 @@ func (n *diskNode) start() (err error) {
 	if run.store, err = raftstore.Open(n.dir, hclog.NewNullLogger()); err != nil {
 		return err
 	}
+	if !n.onlyBolt {
+		run.store.UseJournal()
+	}
 	_, transport := raft.NewInmemTransport("self")
 	n.connect(transport)
 	run.Members = rafttest.NewMembers(n.t, transport, 2*lastingFault, run.stateOf)
@@ -105,6 +109,22 @@ func (n *diskNode) restart() bool {
 		n.t.Fatalf("a start reports damage: %v", err)
 	}
 	return err == nil
+}
+
+// crash stops the node, and leaves its files as they were before the stop.
+func (n *diskNode) crash() {
+	files := n.copyOfFiles()
+	n.stop()
+	n.dir = files
+}
+
+func (n *diskNode) copyOfFiles() (dir string) {
+	synctest.Wait()
+	dir = n.t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(n.dir)); !errors.Is(err, fs.ErrNotExist) {
+		n.must(err)
+	}
+	return dir
 }
 
 // supervise does what a node does after a fault, and reports whether that was a restart.
@@ -164,11 +184,7 @@ func (n *diskNode) view() raftView {
 // wantFilesToAgree starts a second node from a copy of the files, as if this node were killed now.
 func (n *diskNode) wantFilesToAgree() {
 	n.t.Helper()
-	synctest.Wait()
-	copied := &diskNode{scripted: &scripted{t: n.t}, dir: n.t.TempDir()}
-	if err := os.CopyFS(copied.dir, os.DirFS(n.dir)); !errors.Is(err, fs.ErrNotExist) {
-		n.must(err)
-	}
+	copied := &diskNode{scripted: &scripted{t: n.t}, dir: n.copyOfFiles()}
 	n.must(copied.start())
 	defer copied.stop()
 	if running, stored := n.view(), copied.view(); running != stored {

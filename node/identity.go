@@ -28,6 +28,7 @@ const (
 	passwordFile  = "initial_password"
 	raftDir       = "raft"
 	raftLog       = "raft/raft.db"
+	raftJournal   = "raft/raft.journal"
 	savedDir      = "raft.saved" // the state that a node had in memory when it lost its log; only a recovery reads it
 )
 
@@ -59,8 +60,8 @@ type identity struct {
 }
 
 // The formats of a data directory. In checkedFormat, its store may have checksums, which earlier releases would
-// not keep up to date.
-const identityFormat, checkedFormat = 1, 2
+// not keep up to date. In journalFormat, it may have a journal, which earlier releases would not read.
+const identityFormat, checkedFormat, journalFormat = 1, 2, 3
 
 // openIdentity reads the directory's identity, or makes one for a fresh directory. The
 // first setPhase writes it, so a start that fails before leaves no id that copies of the
@@ -99,8 +100,8 @@ func (id *identity) decode(data []byte) error {
 	if _, err := integrity.Unseal(data, id); err != nil {
 		return integrity.Damaged(path, err)
 	}
-	if id.Format > checkedFormat {
-		return fmt.Errorf("%s is of format %d, and this release reads up to %d: run a newer release", path, id.Format, checkedFormat)
+	if id.Format > journalFormat {
+		return fmt.Errorf("%s is of format %d, and this release reads up to %d: run a newer release", path, id.Format, journalFormat)
 	}
 	if id.Format < identityFormat || id.ID == "" || !slices.Contains([]phase{phaseNew, phaseBootstrapping, phaseJoining, phaseMember, phaseRemoved}, id.Phase) {
 		return integrity.Damaged(path, errors.New("its format, id or phase is invalid"))
@@ -142,11 +143,11 @@ func (id *identity) setPhase(p phase) error {
 	return nil
 }
 
-// setFormat saves the format, if it is a new one.
+// setFormat saves the format, if it is a newer one.
 func (id *identity) setFormat(format int) error {
 	id.mu.Lock()
 	defer id.mu.Unlock()
-	if id.Format == format {
+	if id.Format >= format {
 		return nil
 	}
 	if err := id.save(format, id.Phase); err != nil {

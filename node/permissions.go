@@ -15,7 +15,7 @@ import (
 func (n *Node) checkPermissions() error {
 	s := n.opts.Settings
 	read := []string{filepath.Join(n.opts.ConfigDir, settings.FileName)}
-	write := []string{n.id.path(raftLog), n.id.path(raftDir + "/snapshots")}
+	write := []string{n.id.path(raftLog), n.id.path(raftJournal), n.id.path(raftDir + "/snapshots")}
 	read = append(read, write...)
 	for _, name := range identityFiles {
 		read = append(read, n.id.path(name))

@@ -17,7 +17,10 @@ import (
 // entry's checksum is in its Extensions, which Raft does not use. That of a term or a vote follows the value.
 const checksumSize = 4
 
-var errNoChecksum = errors.New("the checksum is missing")
+var (
+	errNoChecksum  = errors.New("the checksum is missing")
+	errUndecodable = errors.New("it cannot be decoded")
+)
 
 func entryChecksum(entry *raft.Log) []byte {
 	head := make([]byte, 0, 33)
@@ -57,7 +60,7 @@ func checkEntry(index uint64, entry *raft.Log, required bool) error {
 func decodeEntry(index uint64, value []byte, required bool) (*raft.Log, error) {
 	entry := new(raft.Log)
 	if codec.NewDecoderBytes(value, &msgpack).Decode(entry) != nil { // its error could quote the entry
-		return nil, errors.New("it cannot be decoded")
+		return nil, errUndecodable
 	}
 	return entry, checkEntry(index, entry, required)
 }

@@ -31,6 +31,23 @@ var (
 // write runs one transaction. After an error, the transaction had no effect, or the file takes no further write.
 // The caller holds l.mu.
 func (l *checkedLog) write(transaction func() error) error {
+	if err := l.checkWritable(); err != nil {
+		return err
+	}
+	return l.use(func() error {
+		if err := transaction(); err != nil {
+			if err := l.finishCommit(err); err != nil {
+				return err
+			}
+		}
+		l.transaction++
+		// This comes last, so that no write into a deleted file is confirmed.
+		return l.checkLinked()
+	})
+}
+
+// checkWritable fails unless the file is as the last transaction has left it. The caller holds l.mu.
+func (l *checkedLog) checkWritable() error {
 	if l.unfinished {
 		return errUnfinished
 	}
@@ -47,17 +64,7 @@ func (l *checkedLog) write(transaction func() error) error {
 			return l.fail(errOverwritten)
 		}
 		l.transaction = meta.Transaction
-		if err := transaction(); err != nil {
-			if err := l.finishCommit(err); err != nil {
-				return err
-			}
-		}
-		l.transaction++
-		// This comes last, so that no write into a deleted file is confirmed.
-		if surelyLinked(l.file) {
-			return nil
-		}
-		return l.checkName()
+		return nil
 	})
 }
 

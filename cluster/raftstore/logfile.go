@@ -11,6 +11,7 @@ import (
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -46,14 +47,19 @@ type checkedLog struct {
 	values sync.Map // key of the stable store → []byte
 	// required is set once everything in the file has a checksum.
 	required atomic.Bool
+	// journaling is set by UseJournal. journaled is never nil; see unmoved.
+	journaling atomic.Bool
+	journaled  atomic.Pointer[[]*raft.Log]
 
 	// mu guards the fields below. Every transaction holds it, even a read, so that no transaction is waiting for
 	// bbolt's locks when another one panics.
 	mu          longlock.Mutex
-	checksums   bool       // whether writes add them
-	end         *endRecord // nil until checksums are required
-	transaction uint64     // the last one that bbolt has committed; 0 before the first write
-	unfinished  bool       // a commit was given up, so only the next start knows what the file has
+	checksums   bool         // whether writes add them
+	end         *endRecord   // nil until checksums are required
+	transaction uint64       // the last one that bbolt has committed; 0 before the first write
+	unfinished  bool         // a commit was given up, so only the next start knows what the file has
+	journal     *journalFile // nil until an append needs it
+	createAt    time.Time    // before which the journal is not created
 }
 
 // bounds are the first and the last index of a log; both are 0 if it is empty.
@@ -85,13 +91,29 @@ func (l *checkedLog) use(call func() error) (err error) {
 
 // checkName fails unless the next start would find the open file.
 func (l *checkedLog) checkName() error {
-	switch named, err := os.Stat(l.path); {
-	case errors.Is(err, fs.ErrNotExist) && surelyLinked(l.file):
-		return l.fail(integrity.ErrMoved)
-	case errors.Is(err, fs.ErrNotExist), err != nil && surelyDeleted(l.file): // the node may be unable to enter a new directory
-		return l.fail(integrity.ErrDeleted)
-	case err == nil && !os.SameFile(named, l.opened):
-		return l.fail(errors.New("it was replaced"))
+	if problem := whyNotNamed(l.file, l.opened); problem != nil {
+		return l.fail(problem)
+	}
+	return nil
+}
+
+// checkLinked is a faster checkName, which misses a file that was only moved.
+func (l *checkedLog) checkLinked() error {
+	if surelyLinked(l.file) {
+		return nil
+	}
+	return l.checkName()
+}
+
+// whyNotNamed returns the problem of an open file that is no longer at the path at which it was opened, or nil.
+func whyNotNamed(file *os.File, opened fs.FileInfo) error {
+	switch named, err := os.Stat(file.Name()); {
+	case errors.Is(err, fs.ErrNotExist) && surelyLinked(file):
+		return integrity.ErrMoved
+	case errors.Is(err, fs.ErrNotExist), err != nil && surelyDeleted(file): // the node may be unable to enter a new directory
+		return integrity.ErrDeleted
+	case err == nil && !os.SameFile(named, opened):
+		return errors.New("it was replaced")
 	}
 	return nil
 }
@@ -122,10 +144,7 @@ func (l *checkedLog) StoreLogs(entries []*raft.Log) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.checksums {
-		entries = withChecksums(entries)
-	}
-	if err := l.write(func() error { return l.bolt.StoreLogs(entries) }); err != nil {
+	if err := l.store(entries); err != nil {
 		return err
 	}
 	next, last := *l.bounds.Load(), entries[len(entries)-1]
@@ -142,6 +161,12 @@ func (l *checkedLog) StoreLogs(entries []*raft.Log) error {
 func (l *checkedLog) DeleteRange(from, to uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	// Otherwise a start would take the deleted entries from the journal.
+	if to >= l.lastInBolt() {
+		if err := l.setLap(noLap); err != nil {
+			return err
+		}
+	}
 	next := *l.bounds.Load()
 	if to >= next.last && l.broken.Load() == nil {
 		if err := l.end.lower(max(from, l.snapshots.index.Load()+1) - 1); err != nil {
@@ -212,6 +237,9 @@ func (l *checkedLog) Set(key, value []byte) error {
 	if err := l.checkOwner(); err != nil {
 		return err
 	}
+	if err := l.cureJournal(l.journal.check()); err != nil {
+		return err
+	}
 	return l.set(key, value)
 }
 
@@ -236,6 +264,7 @@ func (l *checkedLog) close() error {
 	l.stopRetrying()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.removeJournal()
 	_ = l.end.close() // the store opens with an endFile that is behind
 	if !l.panicked.Load() {
 		return l.bolt.Close()

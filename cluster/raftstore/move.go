@@ -37,7 +37,7 @@ func MoveAside(dir, id string) (kept string, err error) {
 // ownNames returns the relative paths of all that a node may have written to its store's directory. The address
 // book and the list of members are there too.
 func ownNames(dir string) []string {
-	names := []string{logFile, endFile, "peers.json", "members.json"}
+	names := []string{logFile, journalName, endFile, "peers.json", "members.json"}
 	entries, err := os.ReadDir(filepath.Join(dir, snapshotsDir))
 	if err != nil {
 		return append(names, snapshotsDir)

@@ -14,6 +14,9 @@ func (l *checkedLog) GetLog(index uint64, entry *raft.Log) error {
 	if !l.bounds.Load().has(index) {
 		return raft.ErrLogNotFound
 	}
+	if l.broken.Load() == nil && l.readUnmoved(index, entry) {
+		return nil
+	}
 	if !l.mu.TryLock() {
 		// If reads waited for each write's sync, a member that is behind would never catch up.
 		if l.readUnlocked(index, entry) {
@@ -62,6 +65,9 @@ func (l *checkedLog) read(index uint64, entry *raft.Log) error {
 		return raft.ErrLogNotFound
 	}
 	return l.use(func() error {
+		if l.readUnmoved(index, entry) { // it may have been replaced while GetLog waited for the lock
+			return nil
+		}
 		*entry = raft.Log{}
 		if l.bolt.GetLog(index, entry) != nil {
 			return integrity.Damaged(l.path, entryError(index, errMissing))

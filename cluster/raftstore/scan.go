@@ -39,6 +39,9 @@ type scan struct {
 	badIndex uint64 // the highest entry that is damaged or missing; 0 if there is none
 	badEntry error  // what is wrong with that entry
 	broken   error  // what is wrong with the log's file as a whole, or with the term or the vote
+
+	unmoved    []*raft.Log // the entries that only the journal has
+	badJournal error
 }
 
 // lossOf returns the problem of a file whose data is gone. It returns nil for an error that says nothing about
@@ -95,7 +98,7 @@ func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
 	}
 	s.values, s.size = map[string][]byte{}, meta.Size()
 	treeErr := walkBolt(file, info.Size(), meta, map[string]boltVisit{
-		"conf": func(key, stored []byte) bool {
+		confBucket: func(key, stored []byte) bool {
 			value, problem := checkValue(key, stored, s.required)
 			s.values[string(key)], s.broken = value, cmp.Or(s.broken, problem)
 			return true
@@ -118,13 +121,55 @@ func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
 	return err
 }
 
-// keepEntriesOf passes the intact entries of a further tree to keep, and ignores that tree's damage.
+// keepEntriesOf passes the intact entries of a further tree to keep, and ignores that tree's damage. It also takes
+// the journal's lap from that tree, if the scan has none.
 func (s *scan) keepEntriesOf(file *os.File, size int64, tree boltMeta) {
 	scratch := *s
-	_ = walkBolt(file, size, tree, map[string]boltVisit{logsBucket: func(key, value []byte) bool {
-		scratch.readEntry(key, value)
-		return true
-	}})
+	_ = walkBolt(file, size, tree, map[string]boltVisit{
+		confBucket: func(key, stored []byte) bool {
+			if string(key) == lapKey && s.values[lapKey] == nil {
+				s.values[lapKey], _ = checkValue(key, stored, true) // nil if it is damaged
+			}
+			return true
+		},
+		logsBucket: func(key, value []byte) bool {
+			scratch.readEntry(key, value)
+			return true
+		},
+	})
+}
+
+// readJournal continues the log with the entries of the lap that counts. It follows readLog.
+func (s *scan) readJournal() error {
+	counting := lap(numberOf(s.values[lapKey]))
+	if counting == noLap {
+		return nil
+	}
+	file, err := os.Open(filepath.Join(s.dir, journalName))
+	if err != nil {
+		if s.badJournal = lossOf(err); s.badJournal != nil {
+			return nil
+		}
+		return err
+	}
+	defer file.Close()
+	content, err := readJournal(file)
+	if err != nil {
+		return err
+	}
+	var entries []*raft.Log
+	entries, _, s.badJournal = readLap(content, counting)
+	for _, entry := range entries {
+		if entry.Index <= s.last { // it has moved into bbolt
+			continue
+		}
+		if entry.Index > s.last+1 {
+			s.broken = cmp.Or(s.broken, fmt.Errorf("it ends at entry %d, but the journal continues with entry %d", s.last, entry.Index))
+		}
+		s.last, s.unmoved = entry.Index, append(s.unmoved, entry)
+		s.noteIntact(entry)
+	}
+	return nil
 }
 
 // readEntry gets the entries in descending order.
@@ -138,10 +183,16 @@ func (s *scan) readEntry(key, value []byte) {
 		s.noteBad(s.first-1, errMissing)
 	}
 	s.first, s.last = index, max(s.last, index)
-	entry, err := decodeEntry(index, value, s.required)
-	switch {
-	case err != nil:
+	if entry, err := decodeEntry(index, value, s.required); err != nil {
 		s.noteBad(index, err)
+	} else {
+		s.noteIntact(entry)
+	}
+}
+
+// noteIntact takes an entry whose checksum is right.
+func (s *scan) noteIntact(entry *raft.Log) {
+	switch index := entry.Index; {
 	case index == s.end.Index && entry.Term < s.end.Term && index > s.covered():
 		s.noteBad(index, errors.New("an entry of an earlier term has taken its place"))
 	case s.keep != nil:
@@ -178,6 +229,8 @@ func (s *scan) loss() *integrity.Damage {
 	switch {
 	case s.broken != nil:
 		return s.inLog(s.broken)
+	case s.badJournal != nil:
+		return integrity.Damaged(filepath.Join(s.dir, journalName), s.badJournal)
 	case s.unlisted:
 		return integrity.Damaged(filepath.Join(s.dir, snapshotsDir), integrity.ErrUnreadable)
 	case s.inUse > covered:

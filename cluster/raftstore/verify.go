@@ -34,6 +34,9 @@ func (s *Store) Verify(ctx context.Context, rate int) (gone *integrity.Damage, e
 	if gone, err = s.verify(ctx, rate); err != nil {
 		return nil, err
 	}
+	if err := s.file.verifyJournal(); err != nil {
+		return nil, err
+	}
 	// A regular snapshot or compaction may have removed what a read has met.
 	return cmp.Or(s.file.noticed.Swap(nil), gone), nil
 }
@@ -75,7 +78,7 @@ func (s *Store) rescan(pace io.Writer, beforeLog func()) (*scan, error) {
 		return nil, err
 	}
 	beforeLog()
-	found.end.Index = l.bounds.Load().last
+	found.end.Index = l.lastInBolt()
 	return found, found.readLog(l.file, pace)
 }
 

@@ -21,6 +21,7 @@ func roles() map[string]func(args []string) error {
 		"node":     nodeMain,
 		"judge":    judgeMain,
 		"group":    groupMain,
+		"journal":  journalMain,
 	}
 }
 

@@ -54,6 +54,7 @@ func TestASkippedSyncOfANodeIsFound(t *testing.T) {
 	s, _ := single(t, false, 4)
 	for _, m := range []mutant{
 		{"the log", powerloss.Skip{Pattern: "raft.db"}},
+		{"the journal", powerloss.Skip{Pattern: "raft.journal"}},
 		{"the log's directory", powerloss.Skip{Pattern: "data/raft"}},
 		{"the identity", powerloss.Skip{Pattern: ".node.json.*.tmp"}},
 		{"the key", powerloss.Skip{Pattern: ".node.key.*.tmp"}},

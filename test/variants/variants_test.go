@@ -51,6 +51,31 @@ func TestTheSimulationFindsEveryVariant(t *testing.T) {
 	}
 }
 
+func TestTheStoresTestsFindEveryVariantOfTheJournal(t *testing.T) {
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range journalVariants {
+		t.Run(v.name, func(t *testing.T) {
+			t.Parallel()
+			overlay := variant{changes: []change{v.change}}.overlay(t, root)
+			if testing.Short() {
+				return // `make variants` runs it
+			}
+			cmd := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay="+overlay, "./cluster/raftstore", "-v", "-run=^"+v.test+"$")
+			cmd.Dir = root
+			output, _ := cmd.CombinedOutput() // the output distinguishes a failed test from a failed build
+			if regexp.MustCompile(`--- SKIP: ` + v.test + ` `).Match(output) {
+				t.Skipf("%s cannot run here:\n%s", v.test, output)
+			}
+			if !strings.Contains(string(output), "--- FAIL: "+v.test) {
+				t.Errorf("%s does not find it:\n%s", v.test, output)
+			}
+		})
+	}
+}
+
 // overlay writes the file for `go test -overlay` that applies the variant. It returns its path.
 func (v variant) overlay(t *testing.T, root string) string {
 	t.Helper()

@@ -19,7 +19,7 @@ func InterceptCall(t testing.TB, dir string, decide func(Call) unix.Errno, f fun
 			return 0
 		}
 		return decide(c)
-	}, Open, List, Read, Pwrite, Truncate, Fsync, Rename, Mkdir, Remove).Do(f)
+	}, Open, List, Read, Pwrite, Truncate, Fsync, Fdatasync, Rename, Mkdir, Remove).Do(f)
 }
 
 // FailDirSync calls f, in which every sync of the directory fails.

@@ -1,0 +1,95 @@
+package raftstore
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"jeton/internal/integrity"
+	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
+)
+
+// journalName is the name of the journal's file. It exists only while a node runs, and after a crash.
+const journalName = "raft.journal"
+
+// journalFile is the open journal of a running store.
+type journalFile struct {
+	file   *os.File
+	opened fs.FileInfo
+	lap    lap // noLap if no further batch may be appended
+	end    int // of the lap's last batch
+
+	// latest is the last sector that was written, at the offset latestAt.
+	latest   []byte
+	latestAt int
+}
+
+// createJournal replaces the file at path. It writes every block, so that no later sync has to store a new size or
+// allocate a block.
+func createJournal(path string) (*journalFile, error) {
+	_ = os.Remove(path) // if the file remains, creating it fails
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	j := &journalFile{file: file}
+	if j.opened, err = file.Stat(); err == nil {
+		err = j.write(sealBatch(noLap, 0, nil, journalSize))
+	}
+	if err == nil {
+		err = cmp.Or(machine.Sync(file), localfile.SyncDir(filepath.Dir(path)))
+	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close(), os.Remove(path))
+	}
+	return j, nil
+}
+
+// write writes blocks at the end of the lap, without a sync.
+func (j *journalFile) write(blocks []byte) error {
+	j.latest, j.latestAt = blocks[len(blocks)-sectorSize:], j.end+len(blocks)-sectorSize
+	_, err := j.file.WriteAt(blocks, int64(j.end))
+	return err
+}
+
+// hasRoom reports whether the lap can take a batch of that length.
+func (j *journalFile) hasRoom(length int) bool {
+	return j != nil && j.lap != noLap && j.end+blocksFor(length) <= journalSize
+}
+
+// checkLatest returns a problem if the file was cut short, or if another file was copied over it.
+func (j *journalFile) checkLatest() error {
+	var stored [sectorSize]byte
+	switch _, err := j.file.ReadAt(stored[:], int64(j.latestAt)); {
+	case integrity.IsUnreadable(err):
+		return integrity.ErrUnreadable
+	case !failedRead(err) && !bytes.Equal(stored[:], j.latest):
+		return errOverwritten
+	}
+	return nil
+}
+
+// check is checkLatest, and also returns a problem unless the next start would find the open file.
+func (j *journalFile) check() error {
+	if j == nil {
+		return nil
+	}
+	return cmp.Or(whyNotNamed(j.file, j.opened), j.checkLatest())
+}
+
+// readJournal returns the file's content up to its first unreadable block. It bypasses the page cache, which may
+// have a batch whose sync has failed.
+func readJournal(file *os.File) ([]byte, error) {
+	dropFromCache(file)
+	content := make([]byte, journalSize)
+	n, err := file.ReadAt(content, 0)
+	if errors.Is(err, io.EOF) || lossOf(err) != nil {
+		err = nil
+	}
+	return content[:n], err
+}

@@ -1,0 +1,158 @@
+package raftstore
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"jeton/internal/testing/disktest"
+	"jeton/internal/testing/testkit"
+)
+
+func isSync(call disktest.Call) bool {
+	return call.Op == disktest.Fsync || call.Op == disktest.Fdatasync
+}
+
+func inJournal(call disktest.Call) bool { return filepath.Base(call.Path) == journalName }
+
+// journalOnExt4 runs a test with a store that has the entries 1 to 3.
+func journalOnExt4(t *testing.T, test func(*testing.T, journaledStore, disktest.Disk)) {
+	t.Parallel()
+	disktest.InNamespace(t, func(t *testing.T) {
+		disk := disktest.Ext4(t)
+		s := openJournaled(t, disk.Dir)
+		appendEach(t, s.Store, 1, 3)
+		test(t, s, disk)
+	})
+}
+
+func TestAnAppendToTheJournalIsOneWriteAndOneSync(t *testing.T) {
+	t.Parallel()
+	s := withJournal(t, 2)
+	calls := make(chan disktest.Op, 100)
+	disktest.InterceptCall(t, s.dir, func(call disktest.Call) unix.Errno {
+		if isSync(call) || call.Op == disktest.Pwrite {
+			calls <- call.Op
+		}
+		return 0
+	}, func() { appendEach(t, s.Store, 3, 3) })
+	if len(calls) != 2 || <-calls != disktest.Pwrite || <-calls != disktest.Fdatasync {
+		t.Error("the append has not made exactly these two calls")
+	}
+}
+
+// After a failed writeback, ext4 takes the page for clean, so a second sync succeeds without writing it.
+func TestAnAppendOutlastsAFailedWritebackOfTheJournal(t *testing.T) {
+	journalOnExt4(t, func(t *testing.T, s journaledStore, disk disktest.Disk) {
+		repair, syncs := disk.FailWriteback(t, s.path(), 2*blockSize), 0
+		disktest.InterceptCall(t, s.dir, func(call disktest.Call) unix.Errno {
+			if isSync(call) {
+				if syncs++; syncs == 2 {
+					repair()
+				}
+			}
+			return 0
+		}, func() { appendEach(t, s.Store, 4, 4) })
+		wantLast(t, disk.AfterPowerCut(t).Dir, 4)
+	})
+}
+
+func TestAStartIgnoresACachedBatchThatTheDeviceLacks(t *testing.T) {
+	journalOnExt4(t, func(t *testing.T, s journaledStore, disk disktest.Disk) {
+		repair := disk.FailWriteback(t, s.path(), 2*blockSize)
+		s.file.stopRetrying() // as if the process were killed while it waits for the disk
+		testkit.WantError(t, s.Log.StoreLog(entryOf(4, 1)), errUnfinished.Error())
+		must(t, s.Close())
+		repair()
+		wantLast(t, s.dir, 3)
+	})
+}
+
+// The next batch would take the same blocks, and a power cut could then leave a mixture of both that looks complete.
+func TestALapEndsWithAWriteThatFails(t *testing.T) {
+	t.Parallel()
+	s := withJournal(t, 3)
+	failed := s.file.journal.lap
+	disktest.InterceptCall(t, s.dir, func(call disktest.Call) unix.Errno {
+		if call.Op == disktest.Pwrite {
+			return unix.ENOSPC
+		}
+		return 0
+	}, func() { testkit.WantError(t, s.Log.StoreLog(entryOf(4, 1)), "no space") })
+	wantLast(t, s.crash(), 3)
+
+	appendEach(t, s.Store, 4, 4)
+	if s.file.journal.lap == failed {
+		t.Error("the lap continues")
+	}
+	wantLast(t, s.crash(), 4)
+}
+
+// onFullDisk copies a store to a disk without free space, and runs a test there.
+func onFullDisk(t *testing.T, prepare func(*testing.T) (dir string), test func(t *testing.T, dir string, free func())) {
+	t.Parallel()
+	disktest.InNamespace(t, func(t *testing.T) {
+		disk := disktest.Tmpfs(t, filepath.Join(t.TempDir(), "disk"), 8<<20)
+		must(t, os.CopyFS(disk.Dir, os.DirFS(prepare(t))))
+		test(t, disk.Dir, disk.Fill(t))
+	})
+}
+
+func TestAStartOnAFullDiskKeepsTheJournalAndSyncsIt(t *testing.T) {
+	onFullDisk(t, func(t *testing.T) string {
+		s := withJournal(t, 1)
+		for index := uint64(2); index <= 10; index++ {
+			must(t, s.Log.StoreLog(entryOf(index, 100_000)))
+		}
+		return s.crash()
+	}, func(t *testing.T, dir string, free func()) {
+		synced := make(chan bool, 1000)
+		disktest.InterceptCall(t, dir, func(call disktest.Call) unix.Errno {
+			if isSync(call) && inJournal(call) {
+				synced <- true
+			}
+			return 0
+		}, func() { wantLast(t, dir, 10) })
+		if len(synced) == 0 {
+			t.Error("the store relies on a journal that it has not synced")
+		}
+
+		s := openJournaled(t, dir)
+		free()
+		appendEach(t, s.Store, 11, 11)
+		wantLast(t, s.crash(), 11)
+	})
+}
+
+func TestALogWithoutRoomForAJournalStillTakesEntries(t *testing.T) {
+	onFullDisk(t, func(t *testing.T) string {
+		s := withJournal(t, 3)
+		must(t, s.Close())
+		return s.dir
+	}, func(t *testing.T, dir string, _ func()) {
+		s := openJournaled(t, dir)
+		appendEach(t, s.Store, 4, 5)
+		if names, _ := filepath.Glob(filepath.Join(dir, "*")); slices.Contains(names, s.path()) {
+			t.Error("a part of the journal remains")
+		}
+		wantLast(t, s.crash(), 5)
+	})
+}
+
+func TestOnlyAnUnreadableBlockThatMayBeInUseIsDamageOfTheJournal(t *testing.T) {
+	t.Parallel()
+	disktest.InNamespace(t, func(t *testing.T) {
+		disk := disktest.Btrfs(t)
+		must(t, os.CopyFS(disk.Dir, os.DirFS(withJournal(t, 3).crash())))
+		path := filepath.Join(disk.Dir, journalName)
+		undo := disk.FailReads(t, path, blockSize)
+		_, err := Open(disk.Dir, nil)
+		testkit.WantError(t, err, journalName+" is damaged: block 1")
+		undo()
+		disk.FailReads(t, path, 3*blockSize)
+		wantLast(t, disk.Dir, 3)
+	})
+}
