@@ -139,6 +139,7 @@ func TestAnIdleClusterComparesItsStatesWithinAnHour(t *testing.T) {
 		s.awaitAgreement()
 		n := s.Nodes[0]
 		comparisons := func() int {
+			s.extendLog(n)
 			return len(slices.Compact(slices.Sorted(slices.Values(comparisonEntry.FindAllString(testkit.ReadFile(t, story.LogFile(n)), -1)))))
 		}
 		before := comparisons()

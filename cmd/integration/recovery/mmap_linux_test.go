@@ -17,6 +17,8 @@ import (
 	"jeton/node/nodetest"
 )
 
+const largeRole = "/_security/role/large"
+
 // All logs grow alike, so all nodes need a larger mapping at the same entry.
 func TestNodesThatCannotMapTheirGrowingLogsResume(t *testing.T) {
 	for _, size := range []struct{ struck, nodes int }{{1, 1}, {1, 3}, {3, 3}} {
@@ -37,7 +39,7 @@ func TestNodesThatCannotMapTheirGrowingLogsResume(t *testing.T) {
 				created := 0
 				testkit.Eventually(t, "the nodes to resume", func() bool {
 					created++
-					_, _ = s.Nodes[size.nodes-1].Try(http.MethodPost, fmt.Sprint(story.Tokens, "/grow-", created), "") // it may fail
+					_, _ = s.Nodes[size.nodes-1].Try(http.MethodPut, largeRole, story.LargeRole(fmt.Sprint(created))) // it may fail
 					return s.log.Count(resumes) == size.struck
 				})
 				s.WaitReady()
@@ -66,7 +68,7 @@ func (s *site) turnReadOnly(n *nodetest.Node, faults *disktest.Faults) {
 	created := 0
 	testkit.Eventually(s.t, "the log to outgrow its mapping", func() bool {
 		created++
-		_, _ = s.Nodes[0].Try(http.MethodPost, fmt.Sprint(story.Tokens, "/grow-", created), "") // it may fail
+		_, _ = s.Nodes[0].Try(http.MethodPut, largeRole, story.LargeRole(fmt.Sprint(created))) // it may fail
 		return struck.Load()
 	})
 	testkit.Eventually(s.t, "a start to fail", func() bool {

@@ -86,8 +86,10 @@ func TestVerifyFindsAndRepairsAFlippedBitInARunningLog(t *testing.T) {
 		admin, n := commandtest.OperatorAt(t, c.Leader()), c.Follower()
 		story.Create(t, n, "old-token")
 		story.Create(t, n, "later-token")
-		story.FlipIn(t, story.LogFile(n), "old-token")
+		story.FlipIn(t, story.JournalFile(n), "old-token")
+		verifies(admin, exit.OK, n.Name+" repaired agrees", n.Name+" has repaired itself, and has lost nothing", "raft.journal is damaged", "check its disk")
 
+		story.FlipIn(t, story.LogFile(n), "old-token") // the repair has moved the entries there
 		verifies(admin, exit.OK, n.Name+" repaired agrees", n.Name+" has repaired itself, and has lost nothing", "raft.db is damaged", "check its disk")
 		verifies(admin, exit.OK, n.Name+" intact agrees")
 	})

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -76,6 +77,9 @@ func (s *site) awaitSnapshots() {
 // flipRevocation changes the token's name in the entry that deletes it.
 func (s *site) flipRevocation(n *nodetest.Node) {
 	s.t.Helper()
+	if slices.Contains(s.Running(), n) {
+		s.extendLog(n)
+	}
 	story.FlipIn(s.t, story.LogFile(n), `"name":"`+revokedName)
 }
 

@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/crc64"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -20,6 +22,31 @@ import (
 
 // LogFile is the node's raft.db.
 func LogFile(n *nodetest.Node) string { return filepath.Join(DataDir(n), "raft", "raft.db") }
+
+// JournalFile is the node's raft.journal, which has its newest entries while it runs.
+func JournalFile(n *nodetest.Node) string { return filepath.Join(DataDir(n), "raft", "raft.journal") }
+
+// LargeRole returns a role whose entry is too large for the journal. A node therefore stores that entry in its LogFile,
+// along with all earlier entries. The role contains the mark.
+func LargeRole(mark string) string {
+	return fmt.Sprintf(`{"metadata":{"mark":%q,"text":%q}}`, mark, strings.Repeat("x", 130<<10))
+}
+
+// MoveIntoLogFile makes a change at the leader, after which the LogFile of the running node n has all its entries.
+func MoveIntoLogFile(t *testing.T, leader, n *nodetest.Node) {
+	t.Helper()
+	index, _ := leader.Fingerprint()
+	mark := fmt.Sprint("moved-after-", index, ";")
+	Must(t, leader, http.MethodPut, "/_security/role/large", LargeRole(mark))
+	committed, _ := leader.Fingerprint() // the other nodes can commit without n
+	testkit.Eventually(t, "the entry at "+n.Name, func() bool {
+		applied, _ := n.Fingerprint()
+		return applied >= committed
+	})
+	if !strings.Contains(testkit.ReadFile(t, LogFile(n)), mark) {
+		t.Fatalf("the large entry is not in %s", LogFile(n))
+	}
+}
 
 // FlipIn flips the lowest bit of the last byte of a text, wherever a file has it. The file is changed in place, so
 // a running node sees that. The test fails if the file does not have the text.
