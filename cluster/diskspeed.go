@@ -23,8 +23,9 @@ func isSmall(entries []*raft.Log) bool {
 // period is the shortest time between two measurements. It is a little shorter than the time between two checks.
 func (d *diskWatch) period() time.Duration { return d.limit / 2 }
 
-// measure is do for a small write. The time for which the write waits for its turn does not count.
-func (d *diskWatch) measure(write func() error) error {
+// measure is do for a small write. The time for which the write waits for its turn does not count. The unit is a write
+// with two syncs, on every member and under any load, so a write with one sync counts double.
+func (d *diskWatch) measure(oneSync bool, write func() error) error {
 	return d.do(func() error {
 		if err := write(); err != nil {
 			return err
@@ -32,7 +33,11 @@ func (d *diskWatch) measure(write func() error) error {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.measuredAt = time.Now()
-		d.writes.Add(d.measuredAt, time.Since(d.undone.Load().since), d.period())
+		took := time.Since(d.undone.Load().since)
+		if oneSync {
+			took *= 2
+		}
+		d.writes.Add(d.measuredAt, took, d.period())
 		return nil
 	})
 }

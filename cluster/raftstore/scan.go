@@ -88,8 +88,11 @@ func (s *scan) readSnapshots(pace io.Writer) error {
 
 // readLog reads the entries, the term and the vote. It copies the entries to pace. Damage is not an error.
 func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
+	var pages io.ReaderAt = file
 	if s.uncached {
 		dropFromCache(file)
+	} else {
+		pages = withReadAhead(file)
 	}
 	meta, metaErr := readBoltMeta(file)
 	info, err := file.Stat() // afterwards, because the file of a running node grows
@@ -97,7 +100,7 @@ func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
 		return err
 	}
 	s.values, s.size = map[string][]byte{}, meta.Size()
-	treeErr := walkBolt(file, info.Size(), meta, map[string]boltVisit{
+	treeErr := walkBolt(pages, info.Size(), meta, map[string]boltVisit{
 		confBucket: func(key, stored []byte) bool {
 			value, problem := checkValue(key, stored, s.required)
 			s.values[string(key)], s.broken = value, cmp.Or(s.broken, problem)

@@ -98,16 +98,17 @@ func (c *cluster) importTokens(count int) (names []string) {
 	return names
 }
 
-// failCommitOfBatch fails the second fdatasync of the commit that stores the middle of a batch of revocations, once.
-// That call follows the write of bbolt's meta page. It calls failing just before the node sees the error.
+// failCommitOfBatch fails the last fdatasync of the commit that stores the middle of a batch of revocations, once.
+// That call follows the write to the journal, or of bbolt's meta page. It calls failing just before the node sees the error.
 func (n *node) failCommitOfBatch(failing func()) {
 	var syncs atomic.Int32 // since the file has had the batch
 	n.disk.fault.Store(new(func(call disktest.Call) unix.Errno {
-		if call.Op != disktest.Fdatasync || filepath.Base(call.Path) != "raft.db" {
+		last := map[string]int32{"raft.journal": 1, "raft.db": 2}[filepath.Base(call.Path)]
+		if call.Op != disktest.Fdatasync || last == 0 {
 			return 0
 		}
 		file, _ := os.ReadFile(call.Path) // the test notices if the fault never happens
-		if bytes.Count(file, []byte("delete_service_token")) < batchSize/2 || syncs.Add(1) != 2 {
+		if bytes.Count(file, []byte("delete_service_token")) < batchSize/2 || syncs.Add(1) != last {
 			return 0
 		}
 		n.disk.fault.Store(nil)

@@ -68,6 +68,10 @@ func serveRaft(dir, address string, members []string) error {
 	if err != nil {
 		return err
 	}
+	store.UseJournal()
+	if err := store.AddChecksums(); err != nil {
+		return err
+	}
 	transport, err := raft.NewTCPTransportWithLogger(members[0], nil, 4, 10*time.Second, hclog.NewNullLogger())
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -78,6 +79,10 @@ func (r *rivals) stopBaseline() {
 // ofBaseline is the share of the latest release's rate that must remain. Two clusters of one program differ by
 // a few percent.
 const ofBaseline = 0.95
+
+// writerAims are the higher aims for creates, by the number of clients. The journal saves one of two syncs, which
+// matters most if few clients share a sync.
+var writerAims = map[int]struct{ ofRelease, ofEtcd float64 }{1: {1.5, 1.2}, 16: {1.25, 2}}
 
 // measureAuthentications compares GET /_security/_authenticate with an empty handler, and with the rivals.
 func measureAuthentications(c *cluster, empty *processes, others rivals, tokens []string) error {
@@ -172,10 +177,10 @@ func measureWrites(c *cluster, others rivals, dir string) error {
 	for _, n := range *clients {
 		atLeast(0.9, create.ratio(limit, n), "create / bare Raft, clients: %d", n)
 		if before != nil {
-			atLeast(ofBaseline, create.ratio(before, n), "  create / the latest release")
+			atLeast(cmp.Or(writerAims[n].ofRelease, ofBaseline), create.ratio(before, n), "  create / the latest release")
 		}
 		if put != nil {
-			atLeast(1, create.ratio(put, n), "  create / etcd's put")
+			atLeast(cmp.Or(writerAims[n].ofEtcd, 1), create.ratio(put, n), "  create / etcd's put")
 		}
 		if follower != leader {
 			atLeast(0.8, forwarded.ratio(create, n), "  at a follower / at the leader")
