@@ -24,8 +24,8 @@ func (s size) String() string { return fmt.Sprintf("%.1f MiB", float64(s)/float6
 // A bound returns the most that the directory raft may take, given the largest snapshot so far.
 type bound func(snapshot size) size
 
-func usualBound(snapshot size) size { return 3*snapshot + 4*max(snapshot, 16*mib) + 16*mib }
-func floodBound(snapshot size) size { return 4*snapshot + 8*max(snapshot, 16*mib) + 16*mib }
+func usualBound(snapshot size) size { return 3*snapshot + 4*max(snapshot, 16*mib) + 18*mib }
+func floodBound(snapshot size) size { return 4*snapshot + 8*max(snapshot, 16*mib) + 18*mib }
 
 // volume is the disk of one node. It samples its directory raft until the test ends.
 type volume struct {

@@ -43,6 +43,7 @@ var faults = []fault{
 	{name: "DataEmptied", strike: func(n *node) { empty(n) }, running: losesNothing, stopped: losesTheTail},
 	{name: "IdentityDeleted", strike: sh("cd data; rm node.json node.key node.crt ca.crt"),
 		running: alwaysHeals, stopped: wants{runbook, runbook, runbook}},
+	{name: "JournalDeleted", strike: sh("rm -f data/raft/raft.journal"), running: alwaysHeals, stopped: alwaysHeals},
 	{name: "RaftIsALink", disk: sh("mv data/raft elsewhere; ln -s $PWD/elsewhere data/raft"), strike: damageLog,
 		running: losesNothing, stopped: losesTheTail},
 	{name: "RaftIsAMountPoint", disk: volumeAt("data/raft"), strike: damageLog, running: losesNothing, stopped: losesTheTail},

@@ -24,6 +24,7 @@ type site struct {
 	t             *testing.T
 	log           *testkit.Log // of all nodes
 	kept, revoked nodetest.Option
+	crashes       bool // whether a sweep damages the files that a crash leaves
 }
 
 // The names of the two tokens. A test finds them in the files.

@@ -46,6 +46,13 @@ func forEachDirectory(t *testing.T, test func(t *testing.T, prepare func(*testin
 			story.Must(t, s.Leader(), http.MethodPut, "/_security/role/large", `{"metadata":{"text":"`+strings.Repeat("x", 10_000)+`"}}`)
 			return s
 		},
+		"a log and a journal": func(t *testing.T) *site {
+			s := newSite(t, 1, quickly(withoutSnapshots))
+			s.extendLog(s.Leader())
+			s.fill("token", 10)
+			s.crashes = true
+			return s
+		},
 		"snapshots and a log": func(t *testing.T) *site {
 			s := newSite(t, 1, quickly(withSnapshots))
 			s.awaitSnapshots()
@@ -82,9 +89,14 @@ func sweep(s *site, ways int, draw func(random *rand.Rand, intact image, way int
 	testkit.Eventually(s.t, "the first comparison", func() bool { return story.HasAgreed(n, s.Nodes) })
 	state := stateOf(n)
 	n.KeepAddress()
-	n.Drop()
+	if s.crashes {
+		s.crash(n)
+	} else {
+		n.Drop()
+	}
 	intact := readImage(s.t, story.DataDir(n))
-	vote, free := voteOf(n), freePages(s.t, story.LogFile(n))
+	free := freePages(s.t, story.LogFile(n)) // first, because opening the store moves the journal's entries
+	vote := voteOf(n)
 	random := rand.New(rand.NewPCG(*sweepSeed, 0))
 	started := 0
 	for way := range ways {
@@ -160,7 +172,7 @@ func freePages(t *testing.T, path string) func(page int) bool {
 // image has the content of each file of a data directory, by its path there.
 type image map[string]string
 
-const logPath = "raft/raft.db"
+const logPath, journalPath = "raft/raft.db", "raft/raft.journal"
 
 func readImage(t *testing.T, dir string) image {
 	files := image{}
@@ -190,13 +202,17 @@ func (files image) write(t *testing.T, dir string) {
 // store returns the log and the snapshots.
 func (files image) store() image {
 	store := maps.Clone(files)
-	maps.DeleteFunc(store, func(path, _ string) bool { return path != logPath && !strings.HasPrefix(path, "raft/snapshots/") })
+	maps.DeleteFunc(store, func(path, _ string) bool { return !isInStore(path) })
 	return store
+}
+
+func isInStore(path string) bool {
+	return path == logPath || path == journalPath || strings.HasPrefix(path, "raft/snapshots/")
 }
 
 // isCache reports whether a node can do without a file.
 func isCache(path string) bool {
-	return path != logPath && !strings.HasPrefix(path, "raft/snapshots/") && !slices.Contains([]string{"node.json", "node.key", "node.crt", "ca.crt"}, path)
+	return !isInStore(path) && !slices.Contains([]string{"node.json", "node.key", "node.crt", "ca.crt"}, path)
 }
 
 type damage struct {
@@ -215,8 +231,11 @@ func (d damage) write(t *testing.T, dir string) (makeReadable func()) {
 	return d.failReads(dir)
 }
 
-// victim returns the log in every second way, and all files in turn in the others.
+// victim returns the log or its journal in every second way, and all files in turn in the others.
 func (files image) victim(way int) (path string) {
+	if way%4 == 0 && files[journalPath] != "" {
+		return journalPath
+	}
 	if way%2 == 0 {
 		return logPath
 	}
@@ -230,6 +249,9 @@ func drawDamage(random *rand.Rand, intact image, way int, free func(page int) bo
 		pageSize = min(pageSize, max(1, len(data)/4))
 	}
 	pages := len(data) / pageSize
+	if path == journalPath { // the rest of the file is unused
+		pages = strings.LastIndex(intact[path], "compare_states")/pageSize + 3
+	}
 	page := func(n int) []byte { return data[n*pageSize:][:pageSize] }
 	d := damage{image: maps.Clone(intact)}
 	var touched []int // pages; nil if the file is cut or gone
@@ -255,6 +277,9 @@ func drawDamage(random *rand.Rand, intact image, way int, free func(page int) bo
 			for at = random.IntN(pages); free(at); at = random.IntN(pages) {
 			}
 			at = at*pageSize + random.IntN([]int{pageSize, 200}[kind%2])
+		}
+		if path == journalPath {
+			at %= pages * pageSize
 		}
 		data[at] ^= 1 << bit
 		d.text, touched = fmt.Sprintf("has bit %d of byte %d flipped", bit, at), []int{at / pageSize}

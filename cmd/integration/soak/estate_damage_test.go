@@ -44,7 +44,8 @@ var (
 var (
 	logFiles      = []string{"raft/raft.db"}
 	snapshotFiles = []string{"raft/snapshots/*[0-9]/*"}
-	cacheFiles    = []string{"raft/end.json", "raft/peers.json", "raft/members.json", "ca.json", "clock.json", "comparison.json", "lent", "returned"}
+	// Only a running node has a journal here, and it then has those entries in memory too.
+	cacheFiles = []string{"raft/raft.journal", "raft/end.json", "raft/peers.json", "raft/members.json", "ca.json", "clock.json", "comparison.json", "lent", "returned"}
 )
 
 func (e *estate) deleteFile(path string) { e.must(os.Remove(path)) }
