@@ -23,8 +23,8 @@ func isSmall(entries []*raft.Log) bool {
 // period is the shortest time between two measurements. It is a little shorter than the time between two checks.
 func (d *diskWatch) period() time.Duration { return d.limit / 2 }
 
-// measure is do for a small write. The time for which the write waits for its turn does not count. The unit is a write
-// with two syncs, on every member and under any load, so a write with one sync counts double.
+// measure is do for a small write. The time for which the write waits for its turn does not count. Members compare their
+// disks by a write with two syncs, which is all that an idle member has. So a write with one sync counts double.
 func (d *diskWatch) measure(oneSync bool, write func() error) error {
 	return d.do(func() error {
 		if err := write(); err != nil {

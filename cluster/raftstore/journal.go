@@ -3,7 +3,6 @@ package raftstore
 import (
 	"cmp"
 	"encoding/binary"
-	"errors"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -46,7 +45,7 @@ func (s *Store) UseJournal() {
 func (l *checkedLog) journalPath() string { return filepath.Join(filepath.Dir(l.path), journalName) }
 
 // unmoved returns the entries that are in the journal, but not in bbolt. It needs no lock.
-func (l *checkedLog) unmoved() []*raft.Log { return *l.journaled.Load() }
+func (l *checkedLog) unmoved() []*raft.Log { return *l.unmovedEntries.Load() }
 
 // lastInBolt returns the last index that bbolt has. Without the lock, bbolt may already have more.
 func (l *checkedLog) lastInBolt() uint64 {
@@ -85,14 +84,16 @@ func (l *checkedLog) store(entries []*raft.Log) error {
 		return l.moveIntoBolt(entries)
 	}
 	batch, err := encodeBatch(entries)
-	if err == nil && !l.journal.hasRoom(len(batch)) {
-		err = l.beginLap()
-	}
-	if err == nil {
-		err = l.checkWritable()
-	}
-	if err != nil {
+	if err := cmp.Or(err, l.checkWritable()); err != nil {
 		return err
+	}
+	if err := l.cureJournal(l.journal.checkLatest()); err != nil {
+		return err
+	}
+	if !l.journal.hasRoom(len(batch)) {
+		if err := l.beginLap(); err != nil {
+			return err
+		}
 	}
 	if !l.journal.hasRoom(len(batch)) {
 		return l.moveIntoBolt(entries)
@@ -102,11 +103,10 @@ func (l *checkedLog) store(entries []*raft.Log) error {
 
 func (l *checkedLog) appendToJournal(entries []*raft.Log, batch []byte) error {
 	j := l.journal
-	problem := j.checkLatest()
 	blocks := sealBatch(j.lap, j.end, batch, blocksFor(len(batch)))
 	if j.write(blocks) != nil {
 		// The batch is incomplete, so it does not count. But a further batch in its place could mix with it.
-		l.closeJournal()
+		j.spent = true
 		return l.moveIntoBolt(entries)
 	}
 	if err := l.finishAppend(blocks); err != nil {
@@ -117,18 +117,15 @@ func (l *checkedLog) appendToJournal(entries []*raft.Log, batch []byte) error {
 	for _, entry := range entries {
 		unmoved = append(unmoved, new(*entry))
 	}
-	l.journaled.Store(&unmoved)
+	l.unmovedEntries.Store(&unmoved)
 	// These checks come last, so that no write into a deleted file is confirmed.
 	if err := l.checkLinked(); err != nil {
 		return err
 	}
-	if problem == nil && !surelyLinked(j.file) {
-		problem = j.check()
-	}
-	if problem == nil {
+	if surelyLinked(j.file) {
 		return nil
 	}
-	return l.insist(func() error { return l.cureJournal(problem) })
+	return l.insist(func() error { return l.cureJournal(j.check()) })
 }
 
 // finishAppend syncs the blocks that were just written. After a failure they may be on the disk, so they are
@@ -158,37 +155,68 @@ func (l *checkedLog) moveIntoBolt(entries []*raft.Log) error {
 	}
 	err := l.write(func() error { return l.bolt.StoreLogs(entries) })
 	if err == nil {
-		l.journaled.Store(new([]*raft.Log))
+		l.unmovedEntries.Store(new([]*raft.Log))
 	}
 	return err
+}
+
+// countingLap returns the lap that bbolt has recorded.
+func (l *checkedLog) countingLap() lap {
+	stored, _ := l.Get([]byte(lapKey)) // nil if it is missing
+	return lap(numberOf(stored))
 }
 
 // setLap moves the journal's entries into bbolt, and then makes another lap count. Two transactions are safe,
 // because a start skips the entries that bbolt has.
 func (l *checkedLog) setLap(next lap) error {
-	stored, _ := l.Get([]byte(lapKey)) // nil if it is missing
-	if lap(numberOf(stored)) == next {
+	if l.countingLap() == next {
 		return nil
 	}
 	if err := l.moveIntoBolt(nil); err != nil {
 		return err
 	}
-	if err := l.set([]byte(lapKey), binary.BigEndian.AppendUint64(nil, uint64(next))); err != nil {
-		return err
-	}
-	if l.journal != nil {
+	return l.recordLap(next)
+}
+
+func (l *checkedLog) recordLap(next lap) error {
+	err := l.set([]byte(lapKey), binary.BigEndian.AppendUint64(nil, uint64(next)))
+	if err == nil && l.journal != nil {
 		l.journal.lap, l.journal.end = next, 0
 	}
-	return nil
+	return err
+}
+
+// endLapBefore precedes a deletion. It ends the lap if a start would otherwise take deleted entries from the journal.
+// It needs as little room as it can for entries that a snapshot has replaced, because the disk may be full.
+func (l *checkedLog) endLapBefore(from, to uint64) error {
+	held, inBolt := *l.bounds.Load(), l.lastInBolt()
+	replaced := from <= held.first && to <= l.snapshots.index.Load() && inBolt < held.last
+	switch {
+	case to < inBolt:
+		return nil
+	case replaced && to >= held.last:
+		if err := l.recordLap(noLap); err != nil {
+			return err
+		}
+		l.bounds.Store(&bounds{held.first, inBolt})
+		l.unmovedEntries.Store(new([]*raft.Log))
+		return nil
+	case replaced && held.first < inBolt: // the journal's entries can then take those pages
+		if err := l.deleteFromBolt(from, inBolt-1); err != nil {
+			return err
+		}
+	}
+	return l.setLap(noLap)
 }
 
 // beginLap empties the journal. If the journal cannot be created, the log does without it for a while.
 func (l *checkedLog) beginLap() (err error) {
-	if l.journal == nil {
+	if l.journal == nil || l.journal.spent {
 		// Another store's directory may have taken the place of this one.
 		if err := cmp.Or(l.setLap(noLap), l.checkName()); err != nil {
 			return err
 		}
+		l.closeJournal()
 		if l.journal, err = createJournal(l.journalPath()); err != nil {
 			l.logger.Warn("cannot create the journal, so changes are slower; trying again in a minute", "error", err)
 			l.createAt = time.Now().Add(createAgainAfter)
@@ -203,6 +231,9 @@ func (l *checkedLog) beginLap() (err error) {
 func (l *checkedLog) cureJournal(problem error) error {
 	if problem == nil {
 		return nil
+	}
+	if l.journal.spent = true; surelyDeleted(l.journal.file) {
+		_ = l.journal.file.Truncate(0) // on a full disk, the entries need its room
 	}
 	if err := l.setLap(noLap); err != nil {
 		return err
@@ -220,15 +251,15 @@ func (l *checkedLog) verifyJournal() error {
 	if j == nil || j.lap == noLap {
 		return nil
 	}
-	content, err := readJournal(j.file)
+	found, err := readLapFrom(j.file, j.lap)
 	if err != nil {
 		return err
 	}
-	_, end, problem := readLap(content, j.lap)
-	if problem == nil && end != j.end {
+	problem := cmp.Or(j.check(), found.skipped, found.lost)
+	if problem == nil && found.end < j.end {
 		problem = errOverwritten
 	}
-	return l.cureJournal(cmp.Or(problem, j.check()))
+	return l.cureJournal(problem)
 }
 
 func (l *checkedLog) closeJournal() {
@@ -246,15 +277,12 @@ func (l *checkedLog) removeJournal() {
 	}
 }
 
-// replayJournal moves the entries that a crash has left in the journal into bbolt. On a full disk they stay, and the
-// journal is synced, because a killed process may have written a batch without syncing it.
-func (l *checkedLog) replayJournal() error {
-	if l.setLap(noLap) == nil {
-		return nil
-	}
-	file, err := os.OpenFile(l.journalPath(), os.O_RDWR, 0)
-	if err != nil {
+// replayJournal moves the entries that a crash has left in the journal into bbolt. If the disk is too full for that,
+// they stay, and the store watches their file. The caller need not hold l.mu, because the store is not open yet.
+func (l *checkedLog) replayJournal() (err error) {
+	if err := l.setLap(noLap); err == nil || l.unfinished || integrity.IsDamage(err) {
 		return err
 	}
-	return errors.Join(machine.Sync(file), file.Close())
+	l.journal, err = reopenJournal(l.journalPath(), l.countingLap())
+	return err
 }

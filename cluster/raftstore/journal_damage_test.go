@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"bytes"
+	"cmp"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -59,8 +60,8 @@ func TestNoFlippedBitChangesTheJournalUnnoticed(t *testing.T) {
 		flip := func(at int) { content[at+bit/8] ^= 1 << (bit % 8) }
 		for at := 0; at < usedBytes+blockSize; at += sectorSize {
 			flip(at)
-			if got, _, problem := readLap(content, counting); (problem != nil) != (at < usedBytes) || (problem == nil && !sameEntries(got, want)) {
-				t.Fatalf("bit %d of sector %d leaves %d entries, and the problem %v", bit, at/sectorSize, len(got), problem)
+			if got := readLap(content, counting); (cmp.Or(got.skipped, got.lost) != nil) != (at < usedBytes) || (at >= usedBytes && !sameEntries(got.entries, want)) {
+				t.Fatalf("bit %d of sector %d leaves %+v", bit, at/sectorSize, got)
 			}
 			flip(at)
 		}
@@ -69,8 +70,8 @@ func TestNoFlippedBitChangesTheJournalUnnoticed(t *testing.T) {
 		for at := usedBytes + blockSize; at < journalSize; at += sectorSize {
 			unused[at+bit/8] ^= 1 << (bit % 8)
 		}
-		if got, _, problem := readLap(unused, counting); problem != nil || !sameEntries(got, want) {
-			t.Fatalf("bit %d of the unused sectors leaves %d entries, and the problem %v", bit, len(got), problem)
+		if got := readLap(unused, counting); cmp.Or(got.skipped, got.lost) != nil || !sameEntries(got.entries, want) {
+			t.Fatalf("bit %d of the unused sectors leaves %+v", bit, got)
 		}
 	}
 }
@@ -90,7 +91,12 @@ func TestAStartRefusesAJournalThatHasLostAConfirmedBatch(t *testing.T) {
 			return slices.Concat(c[:lastBatchAt], c[3*blockSize:usedBytes], c[lastBatchAt:3*blockSize], c[usedBytes:])
 		},
 		"an unused block has replaced its end": func(c []byte) []byte { copy(c[3*blockSize:usedBytes], before[usedBytes:]); return c },
-		"an earlier write was lost":            func(c []byte) []byte { copy(c[blockSize:lastBatchAt], unused[blockSize:]); return c },
+		"only a torn batch follows the damage": func(c []byte) []byte {
+			c[blockSize+100] ^= 1
+			copy(c[3*blockSize:usedBytes], unused[3*blockSize:])
+			return c
+		},
+		"an earlier write was lost": func(c []byte) []byte { copy(c[blockSize:lastBatchAt], unused[blockSize:]); return c },
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Open(s.crashWith(damage(s.content())), nil)
@@ -101,6 +107,40 @@ func TestAStartRefusesAJournalThatHasLostAConfirmedBatch(t *testing.T) {
 	must(t, os.Remove(filepath.Join(dir, journalName)))
 	_, err := Open(dir, nil)
 	testkit.WantError(t, err, journalName+" is damaged: it is missing")
+}
+
+func TestADamagedBatchCostsNothingOnceItsEntriesAreInBoltOrInASnapshot(t *testing.T) {
+	t.Parallel()
+	s := withJournal(t, 5)
+	must(t, s.Log.StoreLog(entryOf(6, 2*maxJournaled)))
+	appendEach(t, s.Store, 7, 9)
+	dir := s.crash()
+	flipText(t, filepath.Join(dir, journalName), "entry 3;")
+	if started := openDisk(t, dir); started.Pruned() == nil || len(entriesOf(t, started.Log)) != 9 {
+		t.Errorf("the store starts with the entries %v, and reports %v", held(t, started.Log), started.Pruned())
+	}
+
+	takeSnapshot(t, s.Snapshots, 8, 1)
+	dir = s.crash()
+	flipText(t, filepath.Join(dir, journalName), "entry 8;")
+	r, err := ReadRemains(dir, "", "")
+	must(t, err)
+	if r.Close(); r.end.Index != 9 {
+		t.Errorf("a recovery ends at entry %d", r.end.Index)
+	}
+}
+
+func TestAClosedStoreLeavesItsSuccessorsJournalAlone(t *testing.T) {
+	t.Parallel()
+	closed := withJournal(t, 3)
+	must(t, closed.Close())
+	s := openJournaled(t, closed.dir)
+	appendEach(t, s.Store, 4, 6)
+	if closed.Log.StoreLog(entryOf(4, 1)) == nil {
+		t.Error("a closed store takes an entry")
+	}
+	must(t, closed.Close())
+	wantLast(t, s.crash(), 6)
 }
 
 func TestASectorOfZerosIsInvalidAtEveryOffset(t *testing.T) {
@@ -223,7 +263,7 @@ func TestARecoveryAndAResumingNodeReadTheJournal(t *testing.T) {
 	}
 
 	flipText(t, filepath.Join(dir, journalName), "entry 5;")
-	if r, err := remainsOf(dir), Recheck(dir, "self", promised); r.end.Index != 4 || r.Damage == nil || !integrity.IsDamage(err) {
+	if r, err := remainsOf(dir), Recheck(dir, "self", promised); r.end.Index != 4 || r.Reached != 6 || r.Damage == nil || !integrity.IsDamage(err) {
 		t.Errorf("the damaged remains end at %d with %v, and a resuming node finds %v", r.end.Index, r.Damage, err)
 	}
 

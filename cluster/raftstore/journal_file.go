@@ -14,19 +14,38 @@ import (
 	"jeton/internal/system/machine"
 )
 
-// journalName is the name of the journal's file. It exists only while a node runs, and after a crash.
+// journalName is the name of the journal's file. A clean stop removes the file.
 const journalName = "raft.journal"
 
 // journalFile is the open journal of a running store.
 type journalFile struct {
 	file   *os.File
 	opened fs.FileInfo
-	lap    lap // noLap if no further batch may be appended
-	end    int // of the lap's last batch
+	lap    lap // that counts
+	end    int // the offset after the lap's last batch
+	// spent is set if the file takes no further batch, because something may follow end.
+	spent bool
 
-	// latest is the last sector that was written, at the offset latestAt.
+	// latest is the last sector that was written, at the offset latestAt. It is nil if that is unknown.
 	latest   []byte
 	latestAt int
+}
+
+// reopenJournal opens the file that a crash has left. It syncs the file, because a killed process may have written a
+// batch without syncing it.
+func reopenJournal(path string, l lap) (*journalFile, error) {
+	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return nil, err
+	}
+	j := &journalFile{file: file, lap: l, spent: true}
+	if j.opened, err = file.Stat(); err == nil {
+		err = machine.Sync(file)
+	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return j, nil
 }
 
 // createJournal replaces the file at path. It writes every block, so that no later sync has to store a new size or
@@ -52,18 +71,24 @@ func createJournal(path string) (*journalFile, error) {
 
 // write writes blocks at the end of the lap, without a sync.
 func (j *journalFile) write(blocks []byte) error {
-	j.latest, j.latestAt = blocks[len(blocks)-sectorSize:], j.end+len(blocks)-sectorSize
+	j.latest = nil
 	_, err := j.file.WriteAt(blocks, int64(j.end))
+	if err == nil {
+		j.latest, j.latestAt = blocks[len(blocks)-sectorSize:], j.end+len(blocks)-sectorSize
+	}
 	return err
 }
 
 // hasRoom reports whether the lap can take a batch of that length.
 func (j *journalFile) hasRoom(length int) bool {
-	return j != nil && j.lap != noLap && j.end+blocksFor(length) <= journalSize
+	return j != nil && !j.spent && j.lap != noLap && j.end+blocksFor(length) <= journalSize
 }
 
 // checkLatest returns a problem if the file was cut short, or if another file was copied over it.
 func (j *journalFile) checkLatest() error {
+	if j == nil || j.latest == nil {
+		return nil
+	}
 	var stored [sectorSize]byte
 	switch _, err := j.file.ReadAt(stored[:], int64(j.latestAt)); {
 	case integrity.IsUnreadable(err):
@@ -82,14 +107,14 @@ func (j *journalFile) check() error {
 	return cmp.Or(whyNotNamed(j.file, j.opened), j.checkLatest())
 }
 
-// readJournal returns the file's content up to its first unreadable block. It bypasses the page cache, which may
-// have a batch whose sync has failed.
-func readJournal(file *os.File) ([]byte, error) {
+// readLapFrom reads a lap from the disk. It bypasses the page cache, which may have a batch whose sync has failed.
+// All blocks from the first unreadable block on count as damaged.
+func readLapFrom(file *os.File, l lap) (lapContent, error) {
 	dropFromCache(file)
 	content := make([]byte, journalSize)
 	n, err := file.ReadAt(content, 0)
-	if errors.Is(err, io.EOF) || lossOf(err) != nil {
-		err = nil
+	if err != nil && !errors.Is(err, io.EOF) && lossOf(err) == nil {
+		return lapContent{}, err
 	}
-	return content[:n], err
+	return readLap(content[:n], l), nil
 }

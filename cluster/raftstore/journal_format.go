@@ -1,7 +1,7 @@
 package raftstore
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -88,52 +88,56 @@ func encodeBatch(entries []*raft.Log) (batch []byte, err error) {
 	return batch, err
 }
 
-// readLap returns the entries of a lap, and the offset at which the lap ends. If a batch that may have been
-// confirmed is damaged, readLap returns the entries before that batch, and the problem.
-func readLap(content []byte, l lap) (entries []*raft.Log, end int, problem error) {
-	for rest := parseSectors(content); len(rest) > 0; {
-		size := blockSize
+// lapContent is what a journal has of one lap.
+type lapContent struct {
+	entries []*raft.Log // of all intact batches
+	end     int         // the offset after the last of those batches
+	// skipped is the problem of a batch before that offset, and lost that of a batch after it. Either batch may
+	// have been confirmed.
+	skipped, lost error
+}
+
+func readLap(content []byte, l lap) (found lapContent) {
+	sectors := parseSectors(content)
+	for at := 0; at < journalSize; {
+		rest, size := sectors[at/sectorSize:], blockSize
 		if rest[0].lap == l {
 			size = blocksFor(rest[0].length)
 		}
 		batch := rest[:min(len(rest), size/sectorSize)]
-		if slices.ContainsFunc(batch, func(s sector) bool { return s.lap != l || s.start != end }) {
-			return entries, end, whyNotTorn(l, end, batch, rest)
+		entries, err := decodeBatch(l, at, batch)
+		if err == nil {
+			at += size
+			found = lapContent{entries: append(found.entries, entries...), end: at, skipped: cmp.Or(found.skipped, found.lost)}
+			continue
 		}
-		decoded, err := decodeBatch(batch)
-		if err != nil {
-			return entries, end, blockError(end, err)
+		// A batch is written only after the previous batch was synced, so only the last batch can be torn.
+		next := slices.IndexFunc(rest, func(s sector) bool { return s.lap == l && s.start > at })
+		torn := next < 0 && slices.ContainsFunc(batch, func(s sector) bool { return s.valid && s.lap != l })
+		if !torn {
+			found.lost = cmp.Or(found.lost, fmt.Errorf("block %d: %w", at/blockSize, err))
 		}
-		entries, end, rest = append(entries, decoded...), end+size, rest[len(batch):]
+		if next < 0 {
+			break
+		}
+		at = rest[next].start
 	}
-	return entries, end, nil
+	return found
 }
 
-// whyNotTorn returns nil if the incomplete batch at the offset start was never confirmed, and otherwise its problem.
-// rest has all sectors from that offset on.
-func whyNotTorn(l lap, start int, batch, rest []sector) error {
-	unwritten := slices.ContainsFunc(batch, func(s sector) bool { return s.valid && s.lap != l })
-	followed := slices.ContainsFunc(rest, func(s sector) bool { return s.lap == l && s.start != start })
-	switch {
-	case !unwritten:
-		return blockError(start, errors.New("it cannot be read, or its checksum is wrong"))
-	case followed: // a batch is written only after the previous batch was synced
-		return blockError(start, errors.New("the disk has lost a write"))
-	}
-	return nil
-}
+var errIncomplete = errors.New("it is incomplete, or its checksum is wrong")
 
-func decodeBatch(batch []sector) (entries []*raft.Log, err error) {
-	parts := make([][]byte, len(batch))
-	for i, s := range batch {
-		parts[i] = s.payload
+// decodeBatch returns the entries of the sectors that should have the batch at the offset start.
+func decodeBatch(l lap, start int, batch []sector) (entries []*raft.Log, err error) {
+	var payload []byte
+	for _, s := range batch {
+		if s.lap != l || s.start != start {
+			return nil, errIncomplete
+		}
+		payload = append(payload, s.payload...)
 	}
-	if codec.NewDecoderBytes(bytes.Join(parts, nil), &msgpack).Decode(&entries) != nil {
+	if codec.NewDecoderBytes(payload, &msgpack).Decode(&entries) != nil {
 		return nil, errUndecodable
 	}
 	return entries, nil
-}
-
-func blockError(offset int, problem error) error {
-	return fmt.Errorf("block %d: %w", offset/blockSize, problem)
 }

@@ -4,8 +4,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
+	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
 	"jeton/internal/testing/disktest"
@@ -95,20 +98,85 @@ func TestALapEndsWithAWriteThatFails(t *testing.T) {
 func onFullDisk(t *testing.T, prepare func(*testing.T) (dir string), test func(t *testing.T, dir string, free func())) {
 	t.Parallel()
 	disktest.InNamespace(t, func(t *testing.T) {
-		disk := disktest.Tmpfs(t, filepath.Join(t.TempDir(), "disk"), 8<<20)
+		disk := disktest.Tmpfs(t, filepath.Join(t.TempDir(), "disk"), 12<<20)
 		must(t, os.CopyFS(disk.Dir, os.DirFS(prepare(t))))
 		test(t, disk.Dir, disk.Fill(t))
 	})
 }
 
-func TestAStartOnAFullDiskKeepsTheJournalAndSyncsIt(t *testing.T) {
+// withLargeJournal returns a store with the entries 1 to 10, nearly all of whose bytes are in the journal.
+func withLargeJournal(t *testing.T) journaledStore {
+	s := withJournal(t, 1)
+	for index := uint64(2); index <= 10; index++ {
+		must(t, s.Log.StoreLog(entryOf(index, 100_000)))
+	}
+	return s
+}
+
+func crashWithLargeJournal(t *testing.T) (dir string) { return withLargeJournal(t).crash() }
+
+func TestAJournalThatIsDeletedFromAFullDiskMakesRoomForItsEntries(t *testing.T) {
+	onFullDisk(t, crashWithLargeJournal, func(t *testing.T, dir string, free func()) {
+		s := openJournaled(t, dir)
+		must(t, os.Remove(s.path()))
+		must(t, s.SetOwner("self"))
+		free()
+		wantLast(t, s.crash(), 10)
+	})
+}
+
+// The crash has come between a leader's snapshot and the removal of the entries that it replaces.
+func TestAStartOnAFullDiskDropsAJournalThatASnapshotReplaces(t *testing.T) {
 	onFullDisk(t, func(t *testing.T) string {
-		s := withJournal(t, 1)
-		for index := uint64(2); index <= 10; index++ {
+		s := withLargeJournal(t)
+		takeSnapshot(t, s.files, 100, 2)
+		return s.crash()
+	}, func(t *testing.T, dir string, _ func()) {
+		if got := held(t, openDisk(t, dir).Log); got != [2]uint64{} {
+			t.Errorf("the log has the entries %v", got)
+		}
+	})
+}
+
+func TestACompactionOnAFullDiskMakesRoomForTheJournalsEntries(t *testing.T) {
+	onFullDisk(t, func(t *testing.T) string {
+		s := openJournaled(t, t.TempDir())
+		for index := uint64(1); index <= 39; index++ { // the journal is nearly full for the second time
 			must(t, s.Log.StoreLog(entryOf(index, 100_000)))
 		}
-		return s.crash()
-	}, func(t *testing.T, dir string, free func()) {
+		takeSnapshot(t, s.Snapshots, 39, 1)
+		meta, err := readBoltMeta(s.file.file)
+		must(t, err)
+		dir := s.crash()
+		must(t, os.Truncate(filepath.Join(dir, logFile), int64(meta.Size()))) // or the copy would allocate the file's hole
+		return dir
+	}, func(t *testing.T, dir string, _ func()) {
+		s := openDisk(t, dir)
+		if len(s.file.unmoved()) == 0 {
+			t.Fatal("the disk had room for the journal's entries")
+		}
+		must(t, s.Log.DeleteRange(1, 38))
+	})
+}
+
+func TestAStartFailsIfTheDiskDoesNotConfirmTheJournalsMove(t *testing.T) {
+	t.Parallel()
+	disktest.WithFaults(t, func(t *testing.T, faults *disktest.Faults) {
+		synctest.Test(t, func(t *testing.T) {
+			dir := withJournal(t, 3).crash()
+			var syncs atomic.Int32 // opening bbolt takes two
+			faults.Fail(func(call disktest.Call) bool {
+				return isSync(call) && filepath.Base(call.Path) == logFile && syncs.Add(1) >= 4
+			})
+			defer faults.Heal()
+			_, err := Open(dir, hclog.NewNullLogger())
+			testkit.WantError(t, err, errUnfinished.Error())
+		})
+	})
+}
+
+func TestAStartOnAFullDiskKeepsTheJournalAndSyncsIt(t *testing.T) {
+	onFullDisk(t, crashWithLargeJournal, func(t *testing.T, dir string, free func()) {
 		synced := make(chan bool, 1000)
 		disktest.InterceptCall(t, dir, func(call disktest.Call) unix.Errno {
 			if isSync(call) && inJournal(call) {

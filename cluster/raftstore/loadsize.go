@@ -8,7 +8,7 @@ import (
 
 // LoadSize returns the bytes that a start loads from the store in dir: the newest snapshot, and the log's entries after
 // it. The size of the log's file says little, because the file never shrinks. LoadSize skips what it cannot read, which
-// Open then reports.
+// Open then reports. It also leaves out the journal, which is small.
 func LoadSize(dir string) (snapshot, log int64) {
 	var covered uint64
 	if found, _ := listSnapshots(filepath.Join(dir, snapshotsDir)); len(found) > 0 {

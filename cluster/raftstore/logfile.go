@@ -47,9 +47,9 @@ type checkedLog struct {
 	values sync.Map // key of the stable store → []byte
 	// required is set once everything in the file has a checksum.
 	required atomic.Bool
-	// journaling is set by UseJournal. journaled is never nil; see unmoved.
-	journaling atomic.Bool
-	journaled  atomic.Pointer[[]*raft.Log]
+	// journaling is set by UseJournal. unmovedEntries is never nil.
+	journaling     atomic.Bool
+	unmovedEntries atomic.Pointer[[]*raft.Log]
 
 	// mu guards the fields below. Every transaction holds it, even a read, so that no transaction is waiting for
 	// bbolt's locks when another one panics.
@@ -59,7 +59,7 @@ type checkedLog struct {
 	transaction uint64       // the last one that bbolt has committed; 0 before the first write
 	unfinished  bool         // a commit was given up, so only the next start knows what the file has
 	journal     *journalFile // nil until an append needs it
-	createAt    time.Time    // before which the journal is not created
+	createAt    time.Time    // the earliest time for the next attempt to create the journal
 }
 
 // bounds are the first and the last index of a log; both are 0 if it is empty.
@@ -161,12 +161,14 @@ func (l *checkedLog) StoreLogs(entries []*raft.Log) error {
 func (l *checkedLog) DeleteRange(from, to uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	// Otherwise a start would take the deleted entries from the journal.
-	if to >= l.lastInBolt() {
-		if err := l.setLap(noLap); err != nil {
-			return err
-		}
+	if err := l.endLapBefore(from, to); err != nil {
+		return err
 	}
+	return l.deleteFromBolt(from, to)
+}
+
+// deleteFromBolt deletes entries, none of which may be only in the journal. The caller holds l.mu.
+func (l *checkedLog) deleteFromBolt(from, to uint64) error {
 	next := *l.bounds.Load()
 	if to >= next.last && l.broken.Load() == nil {
 		if err := l.end.lower(max(from, l.snapshots.index.Load()+1) - 1); err != nil {

@@ -77,7 +77,7 @@ func ReadRemains(dir, savedDir, id string) (*Remains, error) {
 	if outdated || r.end.Index < saved.needed() {
 		r.Damage = cmp.Or(r.Damage, found.inLog(fmt.Errorf("it is older than the state in %s", savedDir)))
 	}
-	r.Reached = max(r.end.Index, found.needed(), saved.needed())
+	r.Reached = max(r.end.Index, found.needed(), saved.needed(), found.lastUnmoved())
 	return r, nil
 }
 

@@ -41,7 +41,8 @@ type scan struct {
 	broken   error  // what is wrong with the log's file as a whole, or with the term or the vote
 
 	unmoved    []*raft.Log // the entries that only the journal has
-	badJournal error
+	badJournal error       // damage that may have cost entries
+	badCopy    error       // damage to a batch of the journal whose entries bbolt has too
 }
 
 // lossOf returns the problem of a file whose data is gone. It returns nil for an error that says nothing about
@@ -156,17 +157,18 @@ func (s *scan) readJournal() error {
 		return err
 	}
 	defer file.Close()
-	content, err := readJournal(file)
+	found, err := readLapFrom(file, counting)
 	if err != nil {
 		return err
 	}
-	var entries []*raft.Log
-	entries, _, s.badJournal = readLap(content, counting)
-	for _, entry := range entries {
-		if entry.Index <= s.last { // it has moved into bbolt
+	s.badCopy, s.badJournal = found.skipped, found.lost
+	for _, entry := range found.entries {
+		switch {
+		case entry.Index <= s.last: // it has moved into bbolt
 			continue
-		}
-		if entry.Index > s.last+1 {
+		case entry.Index > s.last+1 && found.skipped != nil:
+			s.badJournal = found.skipped
+		case entry.Index > s.last+1:
 			s.broken = cmp.Or(s.broken, fmt.Errorf("it ends at entry %d, but the journal continues with entry %d", s.last, entry.Index))
 		}
 		s.last, s.unmoved = entry.Index, append(s.unmoved, entry)
@@ -209,6 +211,14 @@ func (s *scan) noteBad(index uint64, problem error) {
 	}
 }
 
+// lastUnmoved returns the last index in the journal, which may follow a damaged batch, or 0.
+func (s *scan) lastUnmoved() uint64 {
+	if len(s.unmoved) == 0 {
+		return 0
+	}
+	return s.last
+}
+
 // covered returns the last index of the intact snapshot, or 0.
 func (s *scan) covered() uint64 {
 	if s.snapshot == nil {
@@ -233,7 +243,7 @@ func (s *scan) loss() *integrity.Damage {
 	case s.broken != nil:
 		return s.inLog(s.broken)
 	case s.badJournal != nil:
-		return integrity.Damaged(filepath.Join(s.dir, journalName), s.badJournal)
+		return s.inJournal(s.badJournal)
 	case s.unlisted:
 		return integrity.Damaged(filepath.Join(s.dir, snapshotsDir), integrity.ErrUnreadable)
 	case s.inUse > covered:
@@ -252,6 +262,10 @@ func (s *scan) loss() *integrity.Damage {
 
 func (s *scan) inLog(problem error) *integrity.Damage {
 	return integrity.Damaged(filepath.Join(s.dir, logFile), problem)
+}
+
+func (s *scan) inJournal(problem error) *integrity.Damage {
+	return integrity.Damaged(filepath.Join(s.dir, journalName), problem)
 }
 
 func (s *scan) lostSnapshot(index uint64) *integrity.Damage {
@@ -274,6 +288,9 @@ func (s *scan) flaw() *integrity.Damage {
 	// Without checksums, a gap before a snapshot's end may be one that an earlier release has left.
 	if s.badEntry != nil && (s.required || !errors.Is(s.badEntry, errMissing)) {
 		return s.inLog(s.badEntry)
+	}
+	if s.badCopy != nil {
+		return s.inJournal(s.badCopy)
 	}
 	return s.damagedSnapshot()
 }

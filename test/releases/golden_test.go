@@ -155,7 +155,8 @@ func TestWriteGolden(t *testing.T) {
 func (g *goldenStory) untilLogged(command string) {
 	g.until("has logged "+command, func() bool {
 		log, err := os.ReadFile(g.path("data", "raft", "raft.db"))
-		return err == nil && bytes.Contains(log, []byte(command))
+		journal, _ := os.ReadFile(g.path("data", "raft", "raft.journal")) // it exists only from level 18
+		return err == nil && bytes.Contains(append(log, journal...), []byte(command))
 	})
 }
 

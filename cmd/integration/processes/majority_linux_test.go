@@ -15,7 +15,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
+	"jeton/client"
 	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/disktest"
 	"jeton/internal/testing/programtest"
@@ -43,8 +45,20 @@ func TestALostMajorityWithFullDisksOnlyNeedsRoom(t *testing.T) {
 			makeRoom = append(makeRoom, disk.Fill(t))
 		}
 		node0 := o.servers[0]
+		admin, err := client.New(client.Config{
+			URL: "https://" + node0.HTTPAddress, CAFile: filepath.Join(node0.data(), "ca.crt"), User: "elastic", Password: programtest.Password,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
 		testkit.EventuallyWithin(t, 3*programtest.Patience, "the disks to stop the cluster", func() bool {
-			o.shell(node0, "jeton token create shop/web/"+rand.Text()) // the log first uses up its free pages
+			// The log first uses up its journal and its free pages. A full disk refuses no revocation, and even that of
+			// an unknown token is an entry.
+			for range 200 {
+				if err := admin.RevokeToken(testkit.Within(t, time.Second), "shop/web", rand.Text()); !errors.Is(err, client.ErrNotFound) {
+					break
+				}
+			}
 			return strings.Contains(o.try(node0, showStatus).Stdout, "the cluster has no leader")
 		})
 
