@@ -19,6 +19,7 @@ type cutOffs struct {
 	who      auth.Identity
 	actual   *fsm.State // without the rehearsed changes
 	searched calls.Searched
+	rules    calls.RuleIndex
 	calls    calls.Report            // for the change in progress
 	gathered map[string]calls.Report // by their scopes; see gatherCalls
 	examined map[resource.Ref]bool   // records whose callers a change has been compared with
@@ -72,7 +73,7 @@ func (r *cutOffs) impactOf(ctx context.Context, c records.Rehearsed) (calls.Impa
 		if err := r.gatherCalls(ctx, name); err != nil {
 			return calls.Impact{}, err
 		}
-		return r.calls.AccountChange(was, is, r.s.policiesIn(after)), nil
+		return r.calls.AccountChange(was, is, r.rules.Candidates(after, was.Caller), r.s.policiesIn(after)), nil
 	}
 	return calls.Impact{}, nil
 }
@@ -86,7 +87,7 @@ func (r *cutOffs) addRemainingRules(impact *calls.Impact, after *fsm.State, prin
 	}
 	who := service.Caller{Account: principal, Roles: r.s.core.Directory.WithRoles(r.actual, auth.Identity{Roles: a.Roles}).ExistingRoles()}
 	budgetOf := func(name string) string { return r.s.core.BudgetOf(r.actual, name) }
-	calls.Report{State: after, Now: r.s.core.Now()}.AddRemainingRules(impact, who, r.s.policiesIn(after), budgetOf, r.searched)
+	calls.Report{State: after, Now: r.s.core.Now()}.AddRemainingRules(impact, who, r.rules.Candidates(after, who), r.s.policiesIn(after), budgetOf, r.searched)
 }
 
 // losesOldKeys reports whether a change stops keys from reaching a service. A new service that is observed

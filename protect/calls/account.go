@@ -3,6 +3,7 @@ package calls
 import (
 	"bytes"
 	"encoding/json"
+	"iter"
 	"maps"
 	"slices"
 
@@ -31,14 +32,14 @@ func (r Report) Account(who service.Caller, enabled bool, policies Policies, bud
 		}
 	}
 	if enabled {
-		all.MayCall, _ = r.grants(who, policies, budgetOf, view)
+		all.MayCall, _ = r.grants(who, r.State.Records(fsm.ServiceKind), policies, budgetOf, view)
 	}
 	all.Truncated = slices.DeleteFunc(slices.Sorted(maps.Keys(view.used)), func(budget string) bool { return !view.full(budget) })
 	return all
 }
 
 // grants returns the unexpired rules that admit the caller, as far as the view has room for them.
-func (r Report) grants(who service.Caller, policies Policies, budgetOf func(name string) string, view viewSize) (grants []service.Grant, complete bool) {
+func (r Report) grants(who service.Caller, services iter.Seq[*fsm.Record], policies Policies, budgetOf func(name string) string, view viewSize) (grants []service.Grant, complete bool) {
 	grants, complete = []service.Grant{}, true
 	fits := func(budget string, size int) bool {
 		hasRoom := view.add(budget, size)
@@ -46,7 +47,7 @@ func (r Report) grants(who service.Caller, policies Policies, budgetOf func(name
 		return hasRoom
 	}
 	search := searchFor(who)
-	for record := range r.State.Records(fsm.ServiceKind) {
+	for record := range services {
 		if !mayName(record, who) {
 			continue
 		}
@@ -102,9 +103,7 @@ func mayName(record *fsm.Record, who service.Caller) bool {
 func searchFor(who service.Caller) func(*fsm.Record) bool {
 	quote, names := []byte(`"`), map[string]bool{who.Account: true}
 	for _, role := range who.Roles {
-		encoded, _ := json.Marshal(role)             // a string cannot fail
-		first, _, _ := bytes.Cut(encoded[1:], quote) // the search also splits at an escaped quote
-		names[string(first)] = true
+		names[storedRole(role)] = true
 	}
 	return func(record *fsm.Record) bool {
 		for text := range bytes.SplitSeq(record.Fields.JSON, quote) {
@@ -115,6 +114,13 @@ func searchFor(who service.Caller) func(*fsm.Record) bool {
 		}
 		return false
 	}
+}
+
+// storedRole returns the beginning of a role's name in JSON. The search also splits at an escaped quote.
+func storedRole(role string) string {
+	encoded, _ := json.Marshal(role) // a string cannot fail
+	first, _, _ := bytes.Cut(encoded[1:], []byte(`"`))
+	return string(first)
 }
 
 // modeOf returns the mode of a service, and compiles it only if its text has the word observe.

@@ -2,8 +2,10 @@ package calls
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"jeton/fsm"
 	"jeton/model/service"
 )
 
@@ -12,9 +14,9 @@ import (
 type Searched map[string]int
 
 // AddRemainingRules adds the rules that outlast a deleted account to the impact of its deletion.
-func (r Report) AddRemainingRules(impact *Impact, who service.Caller, policies Policies, budgetOf func(name string) string, searched Searched) {
+func (r Report) AddRemainingRules(impact *Impact, who service.Caller, candidates []*fsm.Record, policies Policies, budgetOf func(name string) string, searched Searched) {
 	view := viewSize{own: budgetOf(who.Account), used: searched}
-	grants, complete := r.grants(who, policies, budgetOf, view)
+	grants, complete := r.grants(who, slices.Values(candidates), policies, budgetOf, view)
 	if len(grants) > 0 {
 		text := "the rules that admit this account stay, and a new account with the same name would inherit them"
 		if len(who.Roles) > 0 {

@@ -68,24 +68,26 @@ func (r Report) ServiceChange(name string, before, after *service.Policy, accoun
 	return r.withMissingNodes(impact)
 }
 
-// AccountChange returns the impact of a change or the deletion of an account.
-func (r Report) AccountChange(before, after Account, policies Policies) Impact {
+// AccountChange returns the impact of a change or the deletion of an account. Only a service that names the
+// account can cut it off, so candidates are those of RuleIndex for the state of policies.
+func (r Report) AccountChange(before, after Account, candidates []*fsm.Record, policies Policies) Impact {
 	lost, m := cutOffs{}, new(comparison)
-	var name string
-	var present service.Service
-	for _, c := range r.callsBy(before.Account) {
-		if p := policies(c.Service); p != nil && c.Outcome == service.Allowed {
-			if c.Service != name { // the calls are grouped by service, and InForce copies the rules
-				name, present = c.Service, p.At(r.Now).InForce()
-			}
-			enforced := present
-			enforced.Mode = service.Enforce // in mode observe, only the calls that have an identity can lose it
+	for _, record := range candidates {
+		allowed := slices.DeleteFunc(r.callsTo(record.Name, before.Account), func(c service.Calls) bool { return c.Outcome != service.Allowed })
+		if len(allowed) == 0 {
+			continue
+		}
+		present := policies(record.Name).At(r.Now).InForce()
+		enforced := present
+		enforced.Mode = service.Enforce // in mode observe, only the calls that have an identity can lose it
+		for _, c := range allowed {
 			lost.judge(m, c, m.boundsOf(c, enforced, before), present, after)
 		}
 	}
 	impact, search := lost.impact(r), searchFor(before.Caller)
-	for record := range r.State.Records(fsm.ServiceKind) {
-		if r.HasOtherCallers(record.Name) && search(record) && policies(record.Name) != nil && policies(record.Name).At(r.Now).Positions(before.Caller) != nil {
+	for _, candidate := range candidates {
+		record, exists := r.State.Record(fsm.ServiceKind, candidate.Name)
+		if exists && r.HasOtherCallers(record.Name) && search(record) && policies(record.Name).At(r.Now).Positions(before.Caller) != nil {
 			impact.addLoss("the service [" + record.Name + "] has more callers than Jeton lists, so this account may be one of them")
 			break
 		}

@@ -103,11 +103,17 @@ type Policies func(name string) *service.Policy
 func (r Report) callsBy(account string) []service.Calls {
 	all := []service.Calls{}
 	for name := range r.State.Owners(fsm.UsageOfCallers, "") {
-		for _, row := range r.State.CallsBy(name, account) {
-			if c, recent := r.calls(row); recent {
-				c.Service = name
-				all = append(all, c)
-			}
+		all = append(all, r.callsTo(name, account)...)
+	}
+	return all
+}
+
+// callsTo returns an account's recent calls of one service.
+func (r Report) callsTo(name, account string) (all []service.Calls) {
+	for _, row := range r.State.CallsBy(name, account) {
+		if c, recent := r.calls(row); recent {
+			c.Service = name
+			all = append(all, c)
 		}
 	}
 	return all

@@ -73,7 +73,7 @@ func TestRowsTakeAnEighthOfABudgetAndKeepCounting(t *testing.T) {
 	caller := Account{Caller: service.Caller{Account: "shop-b/unlisted"}}
 	for _, impact := range []Impact{
 		s.report().ServiceChange(second.Name, open, open, hidden),
-		s.report().AccountChange(caller, Account{Gone: true}, func(string) *service.Policy { return open }),
+		s.report().AccountChange(caller, Account{Gone: true}, new(RuleIndex).Candidates(s.Current(), caller.Caller), func(string) *service.Policy { return open }),
 	} {
 		if len(impact.Losses) != 1 || !strings.Contains(impact.Losses[0], "more callers than Jeton lists") {
 			t.Errorf("a plan says %q", impact.Losses)

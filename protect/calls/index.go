@@ -1,0 +1,72 @@
+package calls
+
+import (
+	"slices"
+	"strings"
+
+	"jeton/fsm"
+	"jeton/model/service"
+)
+
+// maxIndexed limits the bytes of services that a RuleIndex reads, so that one team's rules cannot make the dry runs of
+// all others large. Further services are candidates for every account.
+const maxIndexed = 4 << 20
+
+// RuleIndex finds the services whose rules may name an account, so that a plan does not read all services for each
+// account that it changes. The zero value is ready to use.
+type RuleIndex struct {
+	version  fsm.RecordsVersion
+	size     int                 // of the services that were read
+	services map[string][]string // by the indexKey of each string in any version of their records
+}
+
+// Candidates returns the services of the state that may name the caller or one of its roles, in the order of their names.
+func (x *RuleIndex) Candidates(state *fsm.State, who service.Caller) (records []*fsm.Record) {
+	x.update(state)
+	names := slices.Clone(x.services[who.Account])
+	for i := range len(who.Account) + 1 {
+		names = append(names, x.services[who.Account[:i]+"*"]...)
+	}
+	for _, role := range who.Roles {
+		names = append(names, x.services[indexKey(storedRole(role))]...)
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if record, exists := state.Record(fsm.ServiceKind, name); exists {
+			records = append(records, record)
+		}
+	}
+	return records
+}
+
+// update reads only the changed services, because a plan can alternate between services and accounts.
+func (x *RuleIndex) update(state *fsm.State) {
+	if x.services == nil {
+		x.services = map[string][]string{}
+	}
+	_, added := state.RecordsVersion().ChangesSince(x.version)
+	x.version = state.RecordsVersion()
+	for _, record := range added {
+		if record.Kind != fsm.ServiceKind {
+			continue
+		}
+		text := "*"
+		if x.size += len(record.Fields.JSON); x.size <= maxIndexed {
+			text = string(record.Fields.JSON)
+		}
+		for part := range strings.SplitSeq(text, `"`) {
+			key := indexKey(part)
+			if known := x.services[key]; known == nil || known[len(known)-1] != record.Name {
+				x.services[key] = append(known, record.Name)
+			}
+		}
+	}
+}
+
+// indexKey cuts a pattern after its first star.
+func indexKey(text string) string {
+	if i := strings.IndexByte(text, '*'); i >= 0 {
+		return text[:i+1]
+	}
+	return text
+}
