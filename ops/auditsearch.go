@@ -66,7 +66,13 @@ func (s *Service) SearchAudit(ctx context.Context, who auth.Identity, q audit.Qu
 	if err != nil {
 		return AuditResult{}, err
 	}
-	responses := peer.AskAll[auditResponse](ctx, s.peers.Ask, auditSearchTime+auth.AskTimeout, topicAudit, body)
+	var own []audit.Record
+	responses := peer.AskAll[auditResponse](context.WithValue(ctx, ownRecords{s}, &own), s.peers.Ask, auditSearchTime+auth.AskTimeout, topicAudit, body)
+	for i, r := range responses {
+		if r.ID == s.core.Peers.Self().ID {
+			responses[i].Value.parsed = own
+		}
+	}
 	merged, nodes := mergeAuditResponses(s.state.Current(), q, responses)
 	result := AuditResult{Records: merged.Records, More: merged.More, Nodes: nodes}
 	if slices.ContainsFunc(result.Records, func(r audit.Record) bool { return r.Count() > 0 }) {
@@ -86,12 +92,17 @@ func (r AuditResult) Complete() bool {
 	return len(r.Nodes) > 0 && !slices.ContainsFunc(r.Nodes, func(n AuditNode) bool { return n.Status != AuditSearched })
 }
 
+// ownRecords is the context key of a *[]audit.Record that receives the events of the node that has begun a search.
+// Encoding them as a response and parsing them again would take longer than the search.
+type ownRecords struct{ s *Service }
+
 // searchLocalAudit answers topicAudit.
 func (s *Service) searchLocalAudit(ctx context.Context, body []byte) ([]byte, error) {
+	own, _ := ctx.Value(ownRecords{s}).(*[]audit.Record)
 	if s.auditLog == nil {
-		return answerAuditSearch(ctx, nil, body)
+		return answerAuditSearch(ctx, nil, body, own)
 	}
-	return answerAuditSearch(ctx, guardedAudit{s.auditLog, s.guards}, body)
+	return answerAuditSearch(ctx, guardedAudit{s.auditLog, s.guards}, body, own)
 }
 
 // guardedAudit searches a node's audit log after adding what its guards have admitted so far.

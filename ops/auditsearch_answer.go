@@ -47,6 +47,8 @@ type auditResponse struct {
 	Gaps       []audit.Gap       `json:"gaps,omitempty"`
 	// Summaries is always true. Only nodes of 0.9.0 read it.
 	Summaries bool `json:"summaries,omitempty"`
+
+	parsed []audit.Record // instead of Lines; see ownRecords
 }
 
 // auditLogSearcher is a node's audit log.
@@ -59,8 +61,9 @@ type auditPreparer interface {
 	Prepare(ctx context.Context, q audit.Query) []audit.Gap
 }
 
-// answerAuditSearch searches this node's log. searcher is nil if it has none.
-func answerAuditSearch(ctx context.Context, searcher auditLogSearcher, body []byte) ([]byte, error) {
+// answerAuditSearch searches this node's log. searcher is nil if it has none. Unless own is nil, it receives the
+// events, and the response has no lines.
+func answerAuditSearch(ctx context.Context, searcher auditLogSearcher, body []byte, own *[]audit.Record) ([]byte, error) {
 	var q audit.Query
 	if json.Unmarshal(body, &q) != nil || checkAuditQuery(q) != nil {
 		return nil, errors.New("malformed search of the audit log")
@@ -78,6 +81,9 @@ func answerAuditSearch(ctx context.Context, searcher auditLogSearcher, body []by
 	answer := auditResponse{More: found.More, Unsearched: found.Unsearched, Gaps: append(found.Gaps, gaps...), Summaries: true}
 	if err != nil {
 		answer.Error = err.Error()
+	}
+	if own != nil {
+		*own, found.Records = found.Records, nil
 	}
 	for _, r := range found.Records {
 		answer.Lines = append(answer.Lines, r.Line)

@@ -140,15 +140,18 @@ func readAuditAnswer(a peer.Response[auditResponse], q audit.Query, hasServices 
 	case answer.Off:
 		return audit.Found{}, is(AuditOff, "has no audit log: start it with xpack.security.audit.enabled=true")
 	}
-	found := audit.Found{More: answer.More, Gaps: answer.Gaps}
+	found := audit.Found{Records: slices.Grow(answer.parsed, len(answer.Lines)), More: answer.More, Gaps: answer.Gaps}
 	if !hasServices {
 		found.Gaps = slices.DeleteFunc(slices.Clone(found.Gaps), func(g audit.Gap) bool { return g.Cause == audit.NoSummaries })
 	}
 	for _, line := range answer.Lines {
 		if r, ok := audit.ParseRecord(line); ok {
-			r.Node = a.Name // a node cannot speak for another
-			found.Records = append(found.Records, r.For(q))
+			found.Records = append(found.Records, r)
 		}
+	}
+	for i, r := range found.Records {
+		r.Node = a.Name // a node cannot speak for another
+		found.Records[i] = r.For(q)
 	}
 	switch {
 	case answer.Error != "":

@@ -3,7 +3,6 @@ package audit
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -55,39 +54,25 @@ func (l *Log) Latest() ([]Entry, error) {
 	text, err := io.ReadAll(io.NewSectionReader(f, max(0, info.Size()-readSize), readSize))
 	var entries []Entry
 	for line := range bytes.Lines(text) {
-		if e, ok := parseEntry(line); ok { // the first line may be incomplete
-			entries = append(entries, e)
+		if r, ok := ParseRecord(line); ok { // the first line may be incomplete
+			entries = append(entries, r.Entry)
 		}
 	}
 	return entries, err
 }
 
-func parseEntry(line []byte) (e Entry, ok bool) {
-	var fields map[string]any
-	if json.Unmarshal(line, &fields) != nil {
-		return e, false
-	}
-	text := func(name string) string {
-		value, _ := fields[name].(string)
-		return value
-	}
-	host, _, _ := net.SplitHostPort(text("origin.address"))
-	at, err := time.Parse(timestamp, text("timestamp"))
-	e = Entry{
-		Time: at, Action: text("event.action"), Outcome: Outcome(text("event.outcome")),
-		User: text("user.name"), RunBy: text("user.run_by.name"), Address: host, Detail: cmp.Or(text("action"), text("authentication.token.name")),
-	}
+// entry returns the Entry of a record whose fields are decoded, except for the Detail of a change.
+func (r *Record) entry() (e Entry, ok bool) {
+	f := &r.fields
+	host, _, _ := net.SplitHostPort(f.Origin)
+	at, err := time.Parse(timestamp, f.Timestamp)
+	e = Entry{Time: at, Action: f.Event, Outcome: f.Outcome, User: f.User, RunBy: f.RunBy, Address: host, Detail: cmp.Or(f.Action, f.Token)}
 	switch {
 	case e.Outcome != "":
 	case strings.HasSuffix(e.Action, "_denied") || strings.HasSuffix(e.Action, "_failed"):
 		e.Outcome = Refused
 	default:
 		e.Outcome = Success
-	}
-	for _, name := range []string{"put", "create", "change", "delete", "invalidate"} {
-		if changed, ok := fields[name].(map[string]any); ok {
-			e.Detail = describe(changed)
-		}
 	}
 	return e, err == nil
 }

@@ -16,6 +16,13 @@ type Record struct {
 	Line json.RawMessage // as in the file
 
 	fields struct {
+		Timestamp string  `json:"timestamp"`
+		Event     string  `json:"event.action"`
+		Outcome   Outcome `json:"event.outcome"`
+		User      string  `json:"user.name"`
+		RunBy     string  `json:"user.run_by.name"`
+		Origin    string  `json:"origin.address"`
+
 		NodeID      string `json:"node.id"`
 		NodeName    string `json:"node.name"`
 		Type        string `json:"event.type"`
@@ -60,7 +67,10 @@ type Record struct {
 
 // ParseRecord reads a line of the log.
 func ParseRecord(line []byte) (r Record, ok bool) {
-	if r.Entry, ok = parseEntry(line); !ok || json.Unmarshal(line, &r.fields) != nil {
+	if json.Unmarshal(line, &r.fields) != nil {
+		return Record{}, false
+	}
+	if r.Entry, ok = r.entry(); !ok {
 		return Record{}, false
 	}
 	f := &r.fields
@@ -68,6 +78,7 @@ func ParseRecord(line []byte) (r Record, ok bool) {
 	for _, changed := range []map[string]any{f.Put, f.Create, f.Change, f.Delete, f.Invalidate} {
 		if changed != nil {
 			r.kind, r.object = innermost("", changed)
+			r.Detail = describe(changed)
 		}
 	}
 	return r, true

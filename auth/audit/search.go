@@ -166,6 +166,9 @@ func (s *search) line(ctx context.Context, line []byte) {
 			s.More = true
 			return
 		}
+		if len(s.Records) == cap(s.Records) { // records are large, and append would grow a long list by only a quarter
+			s.Records = slices.Grow(s.Records, len(s.Records))
+		}
 		s.Records, s.size = append(s.Records, r), s.size+len(line)
 	}
 }
