@@ -23,3 +23,6 @@ func StateText(n *Node) string {
 
 // WeakState points to the state of the node's current run, without keeping it in memory.
 func WeakState(n *Node) weak.Pointer[fsm.Machine] { return weak.Make(n.live().state) }
+
+// Upkeep does the work of one UpkeepInterval.
+func Upkeep(ctx context.Context, n *Node) { n.live().upkeep(ctx) }

@@ -27,15 +27,16 @@ func (c expiredCollector) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// findUnrenewed reads every token, so the upkeep calls it and a scrape does not.
-func findUnrenewed(state *fsm.State, now time.Time) (unrenewed []fsm.TokenKey) {
-	series := namespaceSeries{}
-	for t := range state.AllServiceTokens() {
-		if tokens.ExpiredUnrenewed(state, &t, now) && series.admit(t.Account) {
-			unrenewed = append(unrenewed, fsm.TokenKey{Account: t.Account, Name: t.Name})
-		}
+// unrenewedTokens lists the renewable tokens that were in use when they expired.
+type unrenewedTokens struct {
+	keys   []fsm.TokenKey
+	series namespaceSeries
+}
+
+func (u *unrenewedTokens) add(state *fsm.State, t *fsm.ServiceToken, now time.Time) {
+	if tokens.ExpiredUnrenewed(state, t, now) && u.series.admit(t.Account) {
+		u.keys = append(u.keys, fsm.TokenKey{Account: t.Account, Name: t.Name})
 	}
-	return unrenewed
 }
 
 // expiredInUse joins the tokens that this node has refused with those that the last upkeep has found.

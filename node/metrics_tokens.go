@@ -23,8 +23,18 @@ type expiringTokens struct {
 	oldValues struct{ day, week, month int }
 }
 
-// countExpiring reads every token, so the upkeep calls it and a scrape does not.
-func countExpiring(state *fsm.State, now time.Time) (n expiringTokens) {
+// scanTokens reads every token, so the upkeep calls it and a scrape does not.
+func scanTokens(state *fsm.State, now time.Time) (expiring expiringTokens, holders secondHolders, unrenewed unrenewedTokens) {
+	holders.found, unrenewed.series = map[string]int{}, namespaceSeries{}
+	for t := range state.AllServiceTokens() {
+		expiring.add(state, &t, now)
+		holders.add(&t, now)
+		unrenewed.add(state, &t, now)
+	}
+	return expiring, holders, unrenewed
+}
+
+func (n *expiringTokens) add(state *fsm.State, t *fsm.ServiceToken, now time.Time) {
 	const day = 24 * time.Hour
 	count := func(principal string, expires int64, inDay, inWeek, inMonth *int) {
 		left := time.UnixMilli(expires).Sub(now)
@@ -40,20 +50,17 @@ func countExpiring(state *fsm.State, now time.Time) (n expiringTokens) {
 		}
 	}
 	usedSince := now.Add(-inUseFor).UnixMilli()
-	for t := range state.AllServiceTokens() {
-		if t.Expires > now.UnixMilli() && t.LastUsed >= usedSince && !state.RenewsInTime(&t, now.UnixMilli()) { // 0 is never
-			count(t.Account, t.Expires, &n.day, &n.week, &n.month)
-			renewable := t.Renewal != nil
-			facts := finding.Token{Created: t.Created, LastUsed: t.LastUsed, Expires: t.Expires, Renewable: renewable, RenewalOverdue: renewable}
-			if facts.RotationDue(now) && accountWorks(state, t.Account) {
-				n.rotationDue++
-			}
-		}
-		if tokens.OldValueInUse(&t, now) {
-			count(t.Account, t.Previous.Until, &n.oldValues.day, &n.oldValues.week, &n.oldValues.month)
+	if t.Expires > now.UnixMilli() && t.LastUsed >= usedSince && !state.RenewsInTime(t, now.UnixMilli()) { // 0 is never
+		count(t.Account, t.Expires, &n.day, &n.week, &n.month)
+		renewable := t.Renewal != nil
+		facts := finding.Token{Created: t.Created, LastUsed: t.LastUsed, Expires: t.Expires, Renewable: renewable, RenewalOverdue: renewable}
+		if facts.RotationDue(now) && accountWorks(state, t.Account) {
+			n.rotationDue++
 		}
 	}
-	return n
+	if tokens.OldValueInUse(t, now) {
+		count(t.Account, t.Previous.Until, &n.oldValues.day, &n.oldValues.week, &n.oldValues.month)
+	}
 }
 
 func (n *Node) rotationDueGauge() prometheus.Collector {

@@ -46,7 +46,7 @@ func TestOnlyTokensThatAreInUseAndStillWorkCountAsExpiring(t *testing.T) {
 		apply(&fsm.CreateServiceToken{Token: token})
 	}
 	want := expiringTokens{day: 1, week: 2, month: 3, rotationDue: 1, oldValues: struct{ day, week, month int }{1, 1, 2}}
-	if got := countExpiring(state.Current(), now); got != want {
+	if got, _, _ := scanTokens(state.Current(), now); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }

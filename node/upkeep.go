@@ -28,9 +28,10 @@ func (n *Node) keepTokens() {
 func (n *Node) upkeep(ctx context.Context) {
 	n.recordUses(ctx, upkeepTime)
 	n.recordCalls(ctx, upkeepTime)
-	n.adapter.holders.Store(new(findSecondHolders(n.state.Current(), n.clock.Now())))
-	n.adapter.expiring.Store(new(countExpiring(n.state.Current(), n.clock.Now())))
-	n.adapter.unrenewed.Store(new(findUnrenewed(n.state.Current(), n.clock.Now())))
+	expiring, holders, unrenewed := scanTokens(n.state.Current(), n.clock.Now())
+	n.adapter.holders.Store(&holders.series)
+	n.adapter.expiring.Store(&expiring)
+	n.adapter.unrenewed.Store(&unrenewed.keys)
 	n.adapter.unprotected.Store(countUnprotected(n.state.Current(), n.adapter.unprotected.Load()))
 	ctx, cancel := context.WithTimeout(ctx, upkeepTime)
 	defer cancel()

@@ -31,6 +31,7 @@ type Job struct {
 	core    *auth.Core
 	asNode  auth.Permission
 	holders Holders
+	scanned scanned
 }
 
 // NewJob returns a Job. holders is nil if the node protects no services.
@@ -40,7 +41,7 @@ func NewJob(core *auth.Core, holders Holders) *Job {
 
 // Purge drops the expired records, up to 500 in one entry; more is true if a restore has interrupted it.
 // It only frees memory: expired credentials are refused anyway. Once none is left, it
-// corrects the times that a wrong clock has put in the future. The leader calls it.
+// corrects the times that a wrong clock has put in the future. The leader calls it. Calls must not overlap.
 func (s *Job) Purge(ctx context.Context) (more bool, err error) {
 	reached := s.core.Bounds.Reached()
 	if reached.IsZero() {
@@ -50,7 +51,7 @@ func (s *Job) Purge(ctx context.Context) (more bool, err error) {
 		return false, err
 	}
 	state := s.core.State.Current()
-	p := purger{Now: s.core.Now(), Reached: reached, Latest: s.core.Bounds.Latest(), Propose: s.asNode.Outcome, Current: s.core.State.Current, Logger: s.core.Logger}
+	p := purger{Now: s.core.Now(), Reached: reached, Latest: s.core.Bounds.Latest(), Propose: s.asNode.Outcome, Current: s.core.State.Current, Logger: s.core.Logger, Scanned: &s.scanned}
 	if more, err := p.Run(ctx, state, s.holders.MayBeOpen(ctx, state)); more || err != nil {
 		return more, err
 	}

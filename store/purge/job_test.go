@@ -154,3 +154,14 @@ func TestAPurgeThatFailsIsTriedAgain(t *testing.T) {
 		t.Error("the token is still there")
 	}
 }
+
+func TestAnUnchangedStateIsRewoundOnceTheClockIsSetBack(t *testing.T) {
+	n := storetest.OneNode(t)
+	oauthToken(n, "a", time.Hour)
+	n.PurgeStep()
+	n.World.Now = n.World.Now.Add(-24 * time.Hour)
+	n.PurgeStep()
+	if count(n.State.Current().OAuthTokens()) != 0 {
+		t.Error("the token from the future is still there")
+	}
+}

@@ -1,9 +1,12 @@
 package purge
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
+	"math"
 	"time"
+	"weak"
 
 	"jeton/cluster/clocks"
 	"jeton/fsm"
@@ -30,6 +33,22 @@ type purger struct {
 	Propose         func(context.Context, fsm.Command) (fsm.Code, error)
 	Current         func() *fsm.State
 	Logger          *slog.Logger
+	Scanned         *scanned
+}
+
+// scanned is what earlier purges have learned about one state, so that an idle leader does not read all tokens again.
+type scanned struct {
+	state       weak.Pointer[fsm.State]
+	firstExpiry int64 // no service token expires earlier
+	latestTime  int64 // RewindTimes finds no later time
+}
+
+// of forgets what was learned about a different state.
+func (s *scanned) of(state *fsm.State) *scanned {
+	if current := weak.Make(state); s.state != current {
+		*s = scanned{state: current, firstExpiry: math.MinInt64, latestTime: math.MaxInt64}
+	}
+	return s
 }
 
 // Run drops the expired records of a state, which it scans once. It keeps the OAuth tokens that are still in use.
@@ -57,8 +76,12 @@ func (p purger) Rewind(ctx context.Context, state *fsm.State) error {
 	if p.Latest.IsZero() {
 		return nil
 	}
-	if err := p.deleteLateJoinTokens(ctx, state, c.After); err != nil || !c.Due(state) {
+	if err := p.deleteLateJoinTokens(ctx, state, c.After); err != nil {
 		return err
+	}
+	if known := p.Scanned.of(state); known.latestTime <= c.After || !c.Due(state) {
+		known.latestTime = c.After
+		return nil
 	}
 	_, err := p.Propose(ctx, c)
 	if err == nil {
@@ -118,10 +141,14 @@ func (p purger) overdue(state *fsm.State, inUse func(*fsm.OAuthToken) bool) (com
 	}
 	// A restore asks people to rotate the renewable tokens that have expired since the backup, however old that is.
 	justRestored := state.Restored() != nil && state.Restored().At >= times.ServiceTokensBefore
-	for t := range state.AllServiceTokens() {
-		if t.Expires != 0 && t.Expires < times.ServiceTokensBefore && (t.Renewal == nil || !justRestored) {
-			c := commandWithRoom()
-			c.ServiceTokens = append(c.ServiceTokens, fsm.TokenKey{Account: t.Account, Name: t.Name})
+	if known := p.Scanned.of(state); known.firstExpiry < times.ServiceTokensBefore {
+		known.firstExpiry = math.MaxInt64
+		for t := range state.AllServiceTokens() {
+			known.firstExpiry = min(known.firstExpiry, cmp.Or(t.Expires, math.MaxInt64))
+			if t.Expires != 0 && t.Expires < times.ServiceTokensBefore && (t.Renewal == nil || !justRestored) {
+				c := commandWithRoom()
+				c.ServiceTokens = append(c.ServiceTokens, fsm.TokenKey{Account: t.Account, Name: t.Name})
+			}
 		}
 	}
 	usedBefore := p.Reached.Add(-usedJWTMargin).UnixMilli()
