@@ -14,7 +14,7 @@ func Patterns() []string {
 // Wordings returns the pattern of each row of wordings, in order.
 func Wordings() (patterns []*regexp.Regexp) {
 	for _, w := range wordings {
-		patterns = append(patterns, w.pattern)
+		patterns = append(patterns, w.pattern.Compiled())
 	}
 	return patterns
 }

@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"net/url"
 	"path"
-	"regexp"
 	"strconv"
 
 	"jeton/auth/oidc"
+	"jeton/internal/text/lazyregexp"
 	"jeton/model/token"
 	"jeton/store/sso"
 )
@@ -43,8 +43,8 @@ type command struct {
 }
 
 var (
-	challengeForm = regexp.MustCompile(`^[\w-]{43}$`)
-	stateForm     = regexp.MustCompile(`^[\w-]{1,64}$`)
+	challengeForm = lazyregexp.New(`^[\w-]{43}$`)
+	stateForm     = lazyregexp.New(`^[\w-]{1,64}$`)
 
 	errNoCommand = invalid("this address is incomplete: run jeton login, and open the whole address that it prints")
 )

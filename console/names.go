@@ -1,8 +1,9 @@
 package console
 
 import (
-	"regexp"
 	"strings"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // A list of names is written as in CSV: commas separate the names, a name with a comma stands in
@@ -21,7 +22,7 @@ func formatNames(names []string) string {
 
 // firstName matches a quoted or a plain name and the comma after it. encoding/csv would either
 // refuse a space after the closing quote or accept a quote that is never closed.
-var firstName = regexp.MustCompile(`^\s*(?:"((?:[^"]|"")*)"\s*|([^",\s][^,]*)?)(?:,|$)`)
+var firstName = lazyregexp.New(`^\s*(?:"((?:[^"]|"")*)"\s*|([^",\s][^,]*)?)(?:,|$)`)
 
 // parseNames returns the names in text.
 func parseNames(text string) (names []string, err error) {

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
 	"jeton/auth"
+	"jeton/internal/text/lazyregexp"
 )
 
 // wordings maps error messages of the store to the form fields that they are about. The messages are written for
@@ -17,74 +17,74 @@ import (
 // The first matching row applies. Give each wording a separate row, without alternatives in its pattern, so that
 // TestEveryFormShowsAMistakeAtItsField can check that a refused form reaches every row.
 var wordings = []struct {
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 	fields  string // separated by spaces, the likeliest first; $1 stands for the pattern's group
 }{
 	// Service accounts and delegation
-	{regexp.MustCompile(`^service account namespace `), "account"},
-	{regexp.MustCompile(`^service account service name `), "account"},
-	{regexp.MustCompile(`^the \[\w+\] namespace is reserved`), "account"},
-	{regexp.MustCompile(`^a service account description`), "description"},
-	{regexp.MustCompile(`^a service account may not have more than \d+ roles`), "roles more_roles"},
-	{regexp.MustCompile(`^the service account \[.*\] is not delegated to it`), "account service"},
-	{regexp.MustCompile(`^it may not grant the role`), "roles more_roles"},
-	{regexp.MustCompile(`^none of its delegations`), "roles more_roles"},
+	{lazyregexp.New(`^service account namespace `), "account"},
+	{lazyregexp.New(`^service account service name `), "account"},
+	{lazyregexp.New(`^the \[\w+\] namespace is reserved`), "account"},
+	{lazyregexp.New(`^a service account description`), "description"},
+	{lazyregexp.New(`^a service account may not have more than \d+ roles`), "roles more_roles"},
+	{lazyregexp.New(`^the service account \[.*\] is not delegated to it`), "account service"},
+	{lazyregexp.New(`^it may not grant the role`), "roles more_roles"},
+	{lazyregexp.New(`^none of its delegations`), "roles more_roles"},
 
 	// Tokens
-	{regexp.MustCompile(`^invalid service token name`), "token"},
-	{regexp.MustCompile(`^service account token \[.*\] already exists`), "token"},
-	{regexp.MustCompile(`^service account token \[.*\] has expired`), "days"},
-	{regexp.MustCompile(`^a renewable token must expire`), "days"},
-	{regexp.MustCompile(`^the expiration must`), "days"},
-	{regexp.MustCompile(`^the cluster setting service_token\.max_lifetime`), "days"},
-	{regexp.MustCompile(`^the previous secret of a token`), "hours"},
-	{regexp.MustCompile(`^a credential may not name more than \d+ roles`), "roles"},
+	{lazyregexp.New(`^invalid service token name`), "token"},
+	{lazyregexp.New(`^service account token \[.*\] already exists`), "token"},
+	{lazyregexp.New(`^service account token \[.*\] has expired`), "days"},
+	{lazyregexp.New(`^a renewable token must expire`), "days"},
+	{lazyregexp.New(`^the expiration must`), "days"},
+	{lazyregexp.New(`^the cluster setting service_token\.max_lifetime`), "days"},
+	{lazyregexp.New(`^the previous secret of a token`), "hours"},
+	{lazyregexp.New(`^a credential may not name more than \d+ roles`), "roles"},
 
 	// Issuers and trusts
-	{regexp.MustCompile(`^issuer \[.*\] does not exist`), "issuer"},
-	{regexp.MustCompile(`^the name of a claim must`), "claims"},
-	{regexp.MustCompile(`^the value of claim `), "claims"},
-	{regexp.MustCompile(`^\[.*\] are the same claim`), "claims"},
-	{regexp.MustCompile(`^the claim \[.*\] is not a valid JSON pointer`), "claims"},
-	{regexp.MustCompile(`^a trust of issuer`), "claims"},
-	{regexp.MustCompile(`^this trust would admit`), "claims"},
+	{lazyregexp.New(`^issuer \[.*\] does not exist`), "issuer"},
+	{lazyregexp.New(`^the name of a claim must`), "claims"},
+	{lazyregexp.New(`^the value of claim `), "claims"},
+	{lazyregexp.New(`^\[.*\] are the same claim`), "claims"},
+	{lazyregexp.New(`^the claim \[.*\] is not a valid JSON pointer`), "claims"},
+	{lazyregexp.New(`^a trust of issuer`), "claims"},
+	{lazyregexp.New(`^this trust would admit`), "claims"},
 
 	// Services. A rule's name is in brackets too, and must not be mistaken for a field.
-	{regexp.MustCompile(`^the rule \[.*\] needs a different name`), "name"},
-	{regexp.MustCompile(`^the rule \[[\w-]+\] must name \[accounts\]`), "accounts"},
-	{regexp.MustCompile(`^the rule \[[\w-]+\] has \[people\]`), "people"},
-	{regexp.MustCompile(`^the rule \[[\w-]+\]: \[accounts\]`), "accounts"},
-	{regexp.MustCompile(`^the rule \[[\w-]+\]: \[roles\]`), "roles"},
-	{regexp.MustCompile(`^the rule \[[\w-]+\]: \[people\]`), "people"},
-	{regexp.MustCompile(`^the rule \[[\w-]+\]: \[methods\]`), "other_methods methods"},
-	{regexp.MustCompile(`^the rule \[[\w-]+\]: \[paths\]`), "paths"},
+	{lazyregexp.New(`^the rule \[.*\] needs a different name`), "name"},
+	{lazyregexp.New(`^the rule \[[\w-]+\] must name \[accounts\]`), "accounts"},
+	{lazyregexp.New(`^the rule \[[\w-]+\] has \[people\]`), "people"},
+	{lazyregexp.New(`^the rule \[[\w-]+\]: \[accounts\]`), "accounts"},
+	{lazyregexp.New(`^the rule \[[\w-]+\]: \[roles\]`), "roles"},
+	{lazyregexp.New(`^the rule \[[\w-]+\]: \[people\]`), "people"},
+	{lazyregexp.New(`^the rule \[[\w-]+\]: \[methods\]`), "other_methods methods"},
+	{lazyregexp.New(`^the rule \[[\w-]+\]: \[paths\]`), "paths"},
 
 	// Users
-	{regexp.MustCompile(`^User names`), "user"},
-	{regexp.MustCompile(`^names of the form`), "user"},
-	{regexp.MustCompile(`^passwords must be at least`), "password"},
-	{regexp.MustCompile(`^passwords hashed with`), "password"},
-	{regexp.MustCompile(`^password must be specified`), "password"},
-	{regexp.MustCompile(`^password is missing`), "password"},
-	{regexp.MustCompile(`^a user may have at most \[\d+\] roles`), "roles more_roles"},
+	{lazyregexp.New(`^User names`), "user"},
+	{lazyregexp.New(`^names of the form`), "user"},
+	{lazyregexp.New(`^passwords must be at least`), "password"},
+	{lazyregexp.New(`^passwords hashed with`), "password"},
+	{lazyregexp.New(`^password must be specified`), "password"},
+	{lazyregexp.New(`^password is missing`), "password"},
+	{lazyregexp.New(`^a user may have at most \[\d+\] roles`), "roles more_roles"},
 
 	// Roles
-	{regexp.MustCompile(`^Role names`), "role roles"},
-	{regexp.MustCompile(`^Role description`), "description"},
-	{regexp.MustCompile(`^Application name`), "application"},
-	{regexp.MustCompile(`^An application name`), "application"},
-	{regexp.MustCompile(`^Application privilege`), "privileges"},
-	{regexp.MustCompile(`^invalid regular expression`), "resources manage grant"},
-	{regexp.MustCompile(`^unknown cluster privilege`), "cluster"},
-	{regexp.MustCompile(`^\[global\.service_account\.manage\]`), "manage grant"},
+	{lazyregexp.New(`^Role names`), "role roles"},
+	{lazyregexp.New(`^Role description`), "description"},
+	{lazyregexp.New(`^Application name`), "application"},
+	{lazyregexp.New(`^An application name`), "application"},
+	{lazyregexp.New(`^Application privilege`), "privileges"},
+	{lazyregexp.New(`^invalid regular expression`), "resources manage grant"},
+	{lazyregexp.New(`^unknown cluster privilege`), "cluster"},
+	{lazyregexp.New(`^\[global\.service_account\.manage\]`), "manage grant"},
 
 	// Role mappings
-	{regexp.MustCompile(`^invalid \[rules\]: a value of \[username\]`), "rules usernames"},
-	{regexp.MustCompile(`^invalid \[rules\]: a value of \[metadata`), "rules claims"},
+	{lazyregexp.New(`^invalid \[rules\]: a value of \[username\]`), "rules usernames"},
+	{lazyregexp.New(`^invalid \[rules\]: a value of \[metadata`), "rules claims"},
 
 	// The name of a token or of any kind of record
-	{regexp.MustCompile(`^the name of \w+ ([a-z ]+?) must`), "$1"},
-	{regexp.MustCompile(`^the ([a-z ]+?) must be named like`), "$1"},
+	{lazyregexp.New(`^the name of \w+ ([a-z ]+?) must`), "$1"},
+	{lazyregexp.New(`^the ([a-z ]+?) must be named like`), "$1"},
 }
 
 // mistakesIn returns the reasons why the store has refused a form. text is the console's explanation of err.
@@ -118,7 +118,7 @@ func fieldsIn(message string) (fields []string) {
 	return fields
 }
 
-var quotation = regexp.MustCompile(`\[([^\]]+)\]|found '(.+)'`)
+var quotation = lazyregexp.New(`\[([^\]]+)\]|found '(.+)'`)
 
 // quotedIn returns the keys and the values that a message quotes.
 func quotedIn(message string) (quoted []string) {

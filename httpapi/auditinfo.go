@@ -4,10 +4,10 @@ import (
 	"crypto/rand"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/model/token"
 )
 
@@ -16,7 +16,7 @@ const requestIDHeader = "X-Request-Id"
 
 // requestIDForm is the form of an id that a client may choose. For any other, the node generates
 // one.
-var requestIDForm = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._:+/=-]{0,127}$`)
+var requestIDForm = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._:+/=-]{0,127}$`)
 
 func requestID(h http.Header) string {
 	if given := h.Values(requestIDHeader); len(given) == 1 && requestIDForm.MatchString(given[0]) && !isToken(given[0]) {

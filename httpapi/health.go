@@ -4,12 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
 
 	"jeton/client/sleep"
+	"jeton/internal/text/lazyregexp"
 	"jeton/model/clustersettings"
 	"jeton/ops"
 )
@@ -107,7 +107,7 @@ func (r *request) healthIsEnough(h ops.Health) bool {
 }
 
 // nodeCountForm matches `3`, `>=3`, `ge(3)` and so on.
-var nodeCountForm = regexp.MustCompile(`^(?:(>=|<=|>|<)?(\d{1,9})|(ge|le|gt|lt)\((\d{1,9})\))$`)
+var nodeCountForm = lazyregexp.New(`^(?:(>=|<=|>|<)?(\d{1,9})|(ge|le|gt|lt)\((\d{1,9})\))$`)
 
 func nodeCount(name, value string) error {
 	if nodeCountForm.MatchString(value) {

@@ -5,11 +5,11 @@ package manual
 import (
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"jeton/docs"
+	"jeton/internal/text/lazyregexp"
 )
 
 const (
@@ -41,7 +41,7 @@ func (m Manual) where(keep func(Section) bool) Manual {
 }
 
 // findingLine begins the line with which a runbook names a finding.
-var findingLine = regexp.MustCompile("(?m)^- Finding `(\\w+)`")
+var findingLine = lazyregexp.New("(?m)^- Finding `(\\w+)`")
 
 // Codes returns the codes of the findings whose runbook is this section.
 func (s Section) Codes() (codes []string) {

@@ -2,8 +2,9 @@ package manual
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // Section is a heading with the text below it, including its subsections.
@@ -36,9 +37,9 @@ func (s Section) Links() (targets []string) {
 }
 
 var (
-	heading     = regexp.MustCompile(`^(#{1,6}) +(.*?)[ #]*\r?\n?$`)
-	link        = regexp.MustCompile(`\[([^\]]*)\]\(([^)]*)\)`)
-	notInAnchor = regexp.MustCompile(`[^\pL\pN _-]`)
+	heading     = lazyregexp.New(`^(#{1,6}) +(.*?)[ #]*\r?\n?$`)
+	link        = lazyregexp.New(`\[([^\]]*)\]\(([^)]*)\)`)
+	notInAnchor = lazyregexp.New(`[^\pL\pN _-]`)
 )
 
 // Split returns the sections of a page, in order.

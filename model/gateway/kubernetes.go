@@ -4,17 +4,18 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // object names something in Kubernetes.
 type object struct{ Name, Namespace string }
 
 var (
-	serviceHost = regexp.MustCompile(`^([a-z][a-z0-9-]*)(?:\.([a-z0-9-]+)\.svc(?:\..*)?)?$`)
-	objectName  = regexp.MustCompile(`^[a-z0-9-]{1,63}/[a-z0-9.-]{1,253}$`)
-	routeHost   = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]*[a-z0-9])?(\.|$))*$`)
+	serviceHost = lazyregexp.New(`^([a-z][a-z0-9-]*)(?:\.([a-z0-9-]+)\.svc(?:\..*)?)?$`)
+	objectName  = lazyregexp.New(`^[a-z0-9-]{1,63}/[a-z0-9.-]{1,253}$`)
+	routeHost   = lazyregexp.New(`^([a-z0-9]([a-z0-9-]*[a-z0-9])?(\.|$))*$`)
 )
 
 // Kubernetes returns the Service at this address. It has no name if the address is outside of Kubernetes.

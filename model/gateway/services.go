@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // Service is what a gateway needs of a service's record.
@@ -19,8 +20,8 @@ type Service struct {
 var ErrNoServices = errors.New("there is no service to put behind the gateway")
 
 var (
-	serviceName = regexp.MustCompile(`^[\w.@-]+/[\w.@-]+$`)
-	serviceURL  = regexp.MustCompile(`^([^/]+//[^/]+)((?:/\.*[\w~-][\w.~-]*)*)/?$`)
+	serviceName = lazyregexp.New(`^[\w.@-]+/[\w.@-]+$`)
+	serviceURL  = lazyregexp.New(`^([^/]+//[^/]+)((?:/\.*[\w~-][\w.~-]*)*)/?$`)
 )
 
 // serviceSites returns the sites of --services. It leaves out a service that would make the

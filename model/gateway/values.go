@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"jeton/internal/overload"
+	"jeton/internal/text/lazyregexp"
 )
 
 // values are checked options, as templates see them.
@@ -121,13 +122,13 @@ func (a address) isLoopback() bool {
 }
 
 var (
-	hostName   = regexp.MustCompile(`^\w[\w-]{0,62}(\.\w[\w-]{0,62})*\.?$`)
-	filePath   = regexp.MustCompile(`^(/[\w.@+-]+)+$`)
-	publicPath = regexp.MustCompile(`^(/\.?[\w~@+=:-][\w.~@+=:-]*)+$`)
-	headerName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9-]{0,63}$`)
+	hostName   = lazyregexp.New(`^\w[\w-]{0,62}(\.\w[\w-]{0,62})*\.?$`)
+	filePath   = lazyregexp.New(`^(/[\w.@+-]+)+$`)
+	publicPath = lazyregexp.New(`^(/\.?[\w~@+=:-][\w.~@+=:-]*)+$`)
+	headerName = lazyregexp.New(`^[A-Za-z][A-Za-z0-9-]{0,63}$`)
 	// reservedHeader matches headers that HTTP needs, and those that configurations set or remove.
-	reservedHeader = regexp.MustCompile(`(?i)^(authorization|host|cookie|connection|upgrade|te|trailer|expect|keep-alive|transfer-encoding|origin|(content|proxy|x-forwarded)-.*|remote.*|.*jeton.*)$`)
-	notInID        = regexp.MustCompile(`[^a-z0-9]+`)
+	reservedHeader = lazyregexp.New(`(?i)^(authorization|host|cookie|connection|upgrade|te|trailer|expect|keep-alive|transfer-encoding|origin|(content|proxy|x-forwarded)-.*|remote.*|.*jeton.*)$`)
+	notInID        = lazyregexp.New(`[^a-z0-9]+`)
 )
 
 func identifier(text string) string { return notInID.ReplaceAllString(strings.ToLower(text), "_") }
@@ -154,7 +155,7 @@ func (o Options) check(k kind) (v values, err error) {
 	const file = "an absolute path of ASCII letters, digits and . _ - + @"
 	for _, c := range []struct {
 		flag, value string
-		valid       *regexp.Regexp
+		valid       *lazyregexp.Regexp
 		want        string
 	}{
 		{"--parent", o.Parent, objectName, "the NAMESPACE/NAME of a Gateway"},

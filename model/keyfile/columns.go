@@ -2,12 +2,12 @@ package keyfile
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/model/token"
 )
 
@@ -52,7 +52,7 @@ func columnName(cell string) string {
 	return strings.ReplaceAll(strings.ToLower(strings.TrimSpace(cell)), "sha-256", "sha256")
 }
 
-var plainName = regexp.MustCompile(`^[a-z][\w-]{0,39}$`)
+var plainName = lazyregexp.New(`^[a-z][\w-]{0,39}$`)
 
 // refusal is the error for a column that was not named as ignorable. It may say, in any words, that a key is revoked
 // or limited, and ignoring that would make the key stronger than it was.

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"unicode/utf8"
 
 	"jeton/internal/system/localfile"
+	"jeton/internal/text/lazyregexp"
 	"jeton/model/token"
 )
 
@@ -240,7 +240,7 @@ func (h *header) findKnown(ignorable []string) (err error) {
 }
 
 // mangled is what a spreadsheet makes of a key that it takes for a number or a formula.
-var mangled = regexp.MustCompile(`^[+-]?\d([.,]\d+)?[eE][+-]\d+$|^#[A-Z/0]+[?!]$|^\d{15}0{5,}$`)
+var mangled = lazyregexp.New(`^[+-]?\d([.,]\d+)?[eE][+-]\d+$|^#[A-Z/0]+[?!]$|^\d{15}0{5,}$`)
 
 func (t *table) key(cells []string) (k Key, warning string, err error) {
 	cell := func(column string) string {

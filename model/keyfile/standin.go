@@ -3,28 +3,29 @@ package keyfile
 import (
 	"crypto/sha256"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // IsStandIn reports whether the value looks like a masked key, a password hash or a placeholder.
 // Whoever has seen the old system's pages or database may know such a value.
 func IsStandIn(value string) bool { return value != "" && checkIsKey(value) != nil }
 
-var passwordHash = regexp.MustCompile(`^(\$(2[abxy]?|[1567y]|apr1|argon2(id?|d)|scrypt|pbkdf2[\w-]*|bcrypt-sha256)\$|\$[PH]\$|` +
+var passwordHash = lazyregexp.New(`^(\$(2[abxy]?|[1567y]|apr1|argon2(id?|d)|scrypt|pbkdf2[\w-]*|bcrypt-sha256)\$|\$[PH]\$|` +
 	`(?i:\{(s?sha\d*|s?md5|crypt|bcrypt|scrypt|argon2|pbkdf2\w*)\})|(pbkdf2|scrypt|argon2|bcrypt|SCRAM-SHA)[\w:-]*\$|sha(1|256|512)\$)`)
 
 var (
 	// masked is a key whose middle or end is hidden or left out, as lists of keys show it.
-	masked = regexp.MustCompile(`\*{4}|x{8}|X{8}|••|…|^[\w-]*(\.{3,}|\*{3}|#{4,})[\w-]*$`)
+	masked = lazyregexp.New(`\*{4}|x{8}|X{8}|••|…|^[\w-]*(\.{3,}|\*{3}|#{4,})[\w-]*$`)
 	// template is a variable that was not replaced, or what a program prints instead of a secret.
-	template = regexp.MustCompile(`^(<[\w.:-]+>|\[[\w.:-]+\]|\$?\{+[\w.:-]+\}+|\$\([\w.:-]+\)|\$[A-Z_][A-Z\d_]*|%\w+%|System\.[A-Za-z.]+(\[\])?)$`)
+	template = lazyregexp.New(`^(<[\w.:-]+>|\[[\w.:-]+\]|\$?\{+[\w.:-]+\}+|\$\([\w.:-]+\)|\$[A-Z_][A-Z\d_]*|%\w+%|System\.[A-Za-z.]+(\[\])?)$`)
 	// escaped is a key with the characters that keep a spreadsheet or a program from interpreting it.
-	escaped = regexp.MustCompile(`^('[-+=@].*|'[\w+/=.:-]+'?|=".*"|"[\w+/=.:-]+"|b'.*')$`)
+	escaped = lazyregexp.New(`^('[-+=@].*|'[\w+/=.:-]+'?|=".*"|"[\w+/=.:-]+"|b'.*')$`)
 	// stored is a key that Vault or SOPS has encrypted, or its address in 1Password or at AWS.
-	stored = regexp.MustCompile(`^(vault:v\d+:|ENC\[|op://|arn:aws[\w-]*:)`)
+	stored = lazyregexp.New(`^(vault:v\d+:|ENC\[|op://|arn:aws[\w-]*:)`)
 
 	placeholderWords = []string{"redacted", "placeholder", "changeme", "replaceme", "yourapi", "yourkey", "yourtoken", "yoursecret", "keyhere", "tokenhere", "secrethere", "goeshere"}
 	withoutJoiners   = strings.NewReplacer("-", "", "_", "")

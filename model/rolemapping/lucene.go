@@ -2,27 +2,28 @@ package rolemapping
 
 import (
 	"fmt"
-	"regexp"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // quotedText matches the escapes and classes of an expression, in which no character is an operator.
-var quotedText = regexp.MustCompile(`(?s)\\Q.*?\\E|\\[pPx]\{\w+\}|\\[^.]|\[\^?\]?(?:\[:\w+:\]|\\.|[^]\\])*\]`)
+var quotedText = lazyregexp.New(`(?s)\\Q.*?\\E|\\[pPx]\{\w+\}|\\[^.]|\[\^?\]?(?:\[:\w+:\]|\\.|[^]\\])*\]`)
 
 // addressAt matches an @ between a name and a domain, where the author means the character.
-var addressAt = regexp.MustCompile(`([\pL\pN*+?)}])@([\pL\pN(.][^@]*\.[\pL(])`)
+var addressAt = lazyregexp.New(`([\pL\pN*+?)}])@([\pL\pN(.][^@]*\.[\pL(])`)
 
 // luceneDifferences lists the syntax that both Go and Lucene accept, but read differently. Stored mappings may have
 // this syntax, so Parse cannot refuse it as it refuses luceneOperator.
 var luceneDifferences = []struct {
-	syntax           *regexp.Regexp
+	syntax           *lazyregexp.Regexp
 	inLucene, advice string
 }{
-	{regexp.MustCompile(`(")`), "quotes a string", `remove the quotes, or write \" for the character`},
-	{regexp.MustCompile(`(@)`), "matches any text", `write \@ for the character, or .* only if you mean any text`},
-	{regexp.MustCompile(`(#)`), "matches nothing", `write \# for the character`},
-	{regexp.MustCompile(`([+}]\?)`), "makes a repetition optional", "write (x+)? for that, or remove the ?"},
-	{regexp.MustCompile(`[^(|):](\^)`), "is a character", `write \^`},
-	{regexp.MustCompile(`(\$)[^|)]`), "is a character", `write \$`},
+	{lazyregexp.New(`(")`), "quotes a string", `remove the quotes, or write \" for the character`},
+	{lazyregexp.New(`(@)`), "matches any text", `write \@ for the character, or .* only if you mean any text`},
+	{lazyregexp.New(`(#)`), "matches nothing", `write \# for the character`},
+	{lazyregexp.New(`([+}]\?)`), "makes a repetition optional", "write (x+)? for that, or remove the ?"},
+	{lazyregexp.New(`[^(|):](\^)`), "is a character", `write \^`},
+	{lazyregexp.New(`(\$)[^|)]`), "is a character", `write \$`},
 }
 
 // luceneWarnings names the expressions that would match different people in Elasticsearch.

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/wildcard"
 )
 
@@ -133,7 +134,7 @@ func nearExpression(expression string, whole *regexp.Regexp) func(spelled) bool 
 	}
 }
 
-var repeatCount = regexp.MustCompile(`\{\d+,\d*\}`)
+var repeatCount = lazyregexp.New(`\{\d+,\d*\}`)
 
 // matchesAnItem reports whether a pattern that matches a value also matches one of the items that the
 // value may list. In "team-a-guests,db-admins", team-*-admins only matches across two groups.

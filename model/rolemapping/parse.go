@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/strictjson"
 	"jeton/internal/text/wildcard"
 )
@@ -110,8 +111,8 @@ func (p *parser) rule(tree any, within string, depth int) (*Rule, error) {
 
 // claimField matches the field of a claim. Elasticsearch's manual escapes its parentheses.
 var (
-	claimField  = regexp.MustCompile(`^metadata\.oidc\\?\((.+?)\\?\)$`)
-	nestedField = regexp.MustCompile(`^metadata\.oidc\\?\((.+?)\\?\)(\..+)$`)
+	claimField  = lazyregexp.New(`^metadata\.oidc\\?\((.+?)\\?\)$`)
+	nestedField = lazyregexp.New(`^metadata\.oidc\\?\((.+?)\\?\)(\..+)$`)
 )
 
 // ClaimField returns the name of the field that has a claim.
@@ -204,7 +205,7 @@ func isExpression(text string) bool {
 
 // luceneOperator finds the complement, intersection and interval of Elasticsearch's expressions. Go
 // would match them as characters, so that a copied [except] would keep nobody out.
-var luceneOperator = regexp.MustCompile(`^(?:[^\\]|\\.)*?([~&<])`)
+var luceneOperator = lazyregexp.New(`^(?:[^\\]|\\.)*?([~&<])`)
 
 func (p *parser) regexp(v value) (pattern, error) {
 	expression := v.text[1 : len(v.text)-1]

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/safetext"
 	"jeton/model/person"
 )
@@ -131,7 +131,7 @@ func (s *Subject) arrivedAsList(groups []value) (isList bool) {
 }
 
 // plural matches the names of claims that probably list something, unlike a department such as "Sales Engineering".
-var plural = regexp.MustCompile(`(?i)s$|group|role|member|scope|^(scp|amr|acr)$`)
+var plural = lazyregexp.New(`(?i)s$|group|role|member|scope|^(scp|amr|acr)$`)
 
 func (s *Subject) claim(f field) *facts {
 	c, the := s.claims, "the claim "+shown(f.claim)

@@ -3,10 +3,10 @@ package rolemapping
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strings"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/spelling"
 	"jeton/model/person"
 )
@@ -110,7 +110,7 @@ func (r *Rule) matchesStrangers() bool {
 }
 
 // path matches the name of a claim that is probably a way into an object, as opposed to a URL.
-var path = regexp.MustCompile(`^[\w-]+(\.[\w-]+)+$`)
+var path = lazyregexp.New(`^[\w-]+(\.[\w-]+)+$`)
 
 // never begins a message about a field that no person has.
 func (f field) never(excepted bool) string {
@@ -148,10 +148,10 @@ func (r *Rule) fieldWarning(excepted bool) string {
 }
 
 var (
-	expressionWithoutSlashes = regexp.MustCompile(`^\^|\.[*+]$|^\.[*+]|^\([^()]+\|[^()]+\)$`)
-	dottedWildcard           = regexp.MustCompile(`^[\w-]+(\.[\w-]+)+\.\*$`) // such as com.example.*
-	pathWithSlash            = regexp.MustCompile(`^(/[\w-]+){2,}/$`)
-	anyTopGroup              = regexp.MustCompile(`^[^/]*\*`)
+	expressionWithoutSlashes = lazyregexp.New(`^\^|\.[*+]$|^\.[*+]|^\([^()]+\|[^()]+\)$`)
+	dottedWildcard           = lazyregexp.New(`^[\w-]+(\.[\w-]+)+\.\*$`) // such as com.example.*
+	pathWithSlash            = lazyregexp.New(`^(/[\w-]+){2,}/$`)
+	anyTopGroup              = lazyregexp.New(`^[^/]*\*`)
 )
 
 func (r *Rule) valueMistakes(provider person.Provider, excepted bool) (mistakes []string) {
@@ -186,8 +186,8 @@ func (r *Rule) valueMistakes(provider person.Provider, excepted bool) (mistakes 
 }
 
 var (
-	entra = regexp.MustCompile(`^https://(login\.microsoftonline\.(com|us)|sts\.windows\.net)/`)
-	okta  = regexp.MustCompile(`^https://[^/]+\.okta(preview|-emea)?\.com(/|$)`)
+	entra = lazyregexp.New(`^https://(login\.microsoftonline\.(com|us)|sts\.windows\.net)/`)
+	okta  = lazyregexp.New(`^https://[^/]+\.okta(preview|-emea)?\.com(/|$)`)
 )
 
 func (r *Rule) providerWarning(p person.Provider, excepted bool) string {

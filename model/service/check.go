@@ -6,12 +6,12 @@ import (
 	"maps"
 	"net"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/spelling"
 	"jeton/internal/text/timevalue"
 	"jeton/model/account"
@@ -125,10 +125,10 @@ func (r Rule) check(name string) (faults []string) {
 	return faults
 }
 
-var notInRuleName = regexp.MustCompile(`[^\w-]`)
+var notInRuleName = lazyregexp.New(`[^\w-]`)
 
 // DenialName matches the names of rules that seem to refuse their callers.
-var DenialName = regexp.MustCompile(`^(?i:deny|denied|forbid|forbidden|disallow|reject|except|exclude)($|[A-Z_-])`)
+var DenialName = lazyregexp.New(`^(?i:deny|denied|forbid|forbidden|disallow|reject|except|exclude)($|[A-Z_-])`)
 
 // NewRuleName returns a name for an account's rule that is not taken, such as shop-web.
 func NewRuleName[R any](account string, taken map[string]R) string {
@@ -166,8 +166,8 @@ func checkValues(where string, values []string, check, advise func(string) strin
 }
 
 var (
-	accountPattern = regexp.MustCompile(`^[\w.@*-]+/[\w.@*-]+$`)
-	methodPattern  = regexp.MustCompile(`^[A-Z][A-Z-]*$`)
+	accountPattern = lazyregexp.New(`^[\w.@*-]+/[\w.@*-]+$`)
+	methodPattern  = lazyregexp.New(`^[A-Z][A-Z-]*$`)
 )
 
 func checkAccount(pattern string) string {
@@ -227,7 +227,7 @@ func hasQuery(pattern string) bool {
 }
 
 // addressPattern allows only characters that mean nothing in any gateway's configuration.
-var addressPattern = regexp.MustCompile(`^(?i:https?)://(\w[\w.-]*|\[[[:xdigit:]:.]+\])(:\d{1,5})?(/[\w.~/-]*)?$`)
+var addressPattern = lazyregexp.New(`^(?i:https?)://(\w[\w.-]*|\[[[:xdigit:]:.]+\])(:\d{1,5})?(/[\w.~/-]*)?$`)
 
 func parseURL(text string) (*url.URL, bool) {
 	u, err := url.Parse(text)
@@ -240,7 +240,7 @@ func parseURL(text string) (*url.URL, bool) {
 }
 
 // hostAndPort splits a URL without a user, even one that url.Parse refuses.
-var hostAndPort = regexp.MustCompile(`^(?i:https?)://(\[[^\]]*\]|[^/:@?#\[]*)(:[^/:@?#]*)?(?:/[^@]*)?$`)
+var hostAndPort = lazyregexp.New(`^(?i:https?)://(\[[^\]]*\]|[^/:@?#\[]*)(:[^/:@?#]*)?(?:/[^@]*)?$`)
 
 // addressAdvice returns what a URL with a wrong scheme, host or port must be, or "". It does not repeat the URL,
 // which may have a password.

@@ -1,9 +1,10 @@
 package service
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // This file, with headers_*.go, knows the request headers that matter to a check: those that make a service run a
@@ -47,9 +48,9 @@ func hyphenate(r rune) rune {
 var (
 	// portable excludes underscores and dots, because some gateways drop such headers. With its default
 	// settings, nginx refuses a whole configuration that sets a header with more than 46 characters.
-	portable = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9-]{0,45}$`)
+	portable = lazyregexp.New(`^[A-Za-z][A-Za-z0-9-]{0,45}$`)
 	// reservedHeaders matches the headers that HTTP, browsers, proxies or Jeton set, act on or log.
-	reservedHeaders = regexp.MustCompile(`(?i)^(` +
+	reservedHeaders = lazyregexp.New(`(?i)^(` +
 		`authorization|www-authenticate|(set-)?cookie|host|connection|upgrade|te|trailer|expect|keep-alive|transfer-encoding|http2-settings|` +
 		`accept|cache-control|pragma|range|date|location|server|status|vary|origin|referer|user-agent|via|forwarded|proxy|path|` +
 		`x-real-ip|x-request-id|x-opaque-id|traceparent|tracestate|baggage|` +

@@ -3,9 +3,10 @@ package service
 import (
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // UnknownMethod stands for overrides that contradict each other, or are no method. Only a rule for all
@@ -39,7 +40,7 @@ func MethodOverride(h http.Header, query string) (method string) {
 	return method
 }
 
-var methodName = regexp.MustCompile(`^[A-Z-]{1,32}$`)
+var methodName = lazyregexp.New(`^[A-Z-]{1,32}$`)
 
 // isMethodParameter reads a name as PHP does, which skips leading spaces, ends at a NUL or at the
 // bracket of an array, and takes a dot for an underscore.
@@ -62,9 +63,9 @@ func unescaped(part string) string {
 	})
 }
 
-var queryEscape = regexp.MustCompile(`\+|%[[:xdigit:]]{2}`)
+var queryEscape = lazyregexp.New(`\+|%[[:xdigit:]]{2}`)
 
-var origin = regexp.MustCompile(`^https?://[\w.:\[\]-]+`)
+var origin = lazyregexp.New(`^https?://[\w.:\[\]-]+`)
 
 // HeadersReroute reports whether a header could make a service run a different path from that of the target.
 // A header that only repeats the target cannot. X-Forwarded-Uri does not count, because gateways state

@@ -3,9 +3,10 @@ package service
 import (
 	"fmt"
 	"net"
-	"regexp"
 	"slices"
 	"strings"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 const (
@@ -13,7 +14,7 @@ const (
 	maxHostName = 253 // bytes, as in DNS
 )
 
-var hostPattern = regexp.MustCompile(`^\w[\w-]{0,62}(\.\w[\w-]{0,62})*\.?$`)
+var hostPattern = lazyregexp.New(`^\w[\w-]{0,62}(\.\w[\w-]{0,62})*\.?$`)
 
 // CertificateHosts returns the hosts that the certificates of the service's guards name, sorted. A service without a
 // URL has none.

@@ -2,13 +2,14 @@ package service
 
 import (
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // Path is a request's path as decoded segments, without a final empty one. It ends at an encoded ? or #.
@@ -84,7 +85,7 @@ func fullyDecoded(segment string) (final string, plain bool) {
 }
 
 // escape includes %uXXXX, which IIS decodes.
-var escape = regexp.MustCompile(`%([uU][[:xdigit:]]{4}|[[:xdigit:]]{2})`)
+var escape = lazyregexp.New(`%([uU][[:xdigit:]]{4}|[[:xdigit:]]{2})`)
 
 func unescape(e string) string {
 	code, _ := strconv.ParseUint(strings.TrimLeft(e, "%uU"), 16, 16) // escape has checked it

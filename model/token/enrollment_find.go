@@ -5,13 +5,14 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // decoration matches a terminal's escape sequences, and the characters that no enrollment string has.
-var decoration = regexp.MustCompile(`\x1b\[[0-9;]*[A-Za-z~]|[^\w.-]`)
+var decoration = lazyregexp.New(`\x1b\[[0-9;]*[A-Za-z~]|[^\w.-]`)
 
 // FindEnrollment returns the intact enrollment string in a text, such as a mail or the output of a command. The
 // string may be repeated, or broken into quoted lines. Two different strings are an error.

@@ -5,10 +5,10 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/safetext"
 )
 
@@ -42,8 +42,8 @@ func RedactName(name string) string {
 
 // The beginning of a decoded service token, and one that ends before the secret.
 var (
-	beginsAsBearer = regexp.MustCompile(`^` + bearerMagic + `[\w/:-]{6}`)
-	onlyNames      = regexp.MustCompile(`^` + bearerMagic + `[\w/-]*$`)
+	beginsAsBearer = lazyregexp.New(`^` + bearerMagic + `[\w/:-]{6}`)
+	onlyNames      = lazyregexp.New(`^` + bearerMagic + `[\w/-]*$`)
 )
 
 // tokenAt returns where a service token or an OAuth token may begin, or -1.

@@ -6,10 +6,11 @@ import (
 	"encoding/json"
 	"html"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // MaxLeak is the length in bytes of the longest text that Search reads.
@@ -70,9 +71,9 @@ func Search(leaked Secret) (leak Leak) {
 
 var (
 	// escape matches the escapes of URLs and JSON, and a terminal's colors.
-	escape = regexp.MustCompile(`%[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\[nrt/]|\x1b\[[0-9;]*[A-Za-z~]`)
+	escape = lazyregexp.New(`%[[:xdigit:]]{2}|\\u[[:xdigit:]]{4}|\\[nrt/]|\x1b\[[0-9;]*[A-Za-z~]`)
 	// lineBreak includes indentation, and the marks with which a mail quotes a line.
-	lineBreak = regexp.MustCompile(`[ \t\r]*\n[\s>]*`)
+	lineBreak = lazyregexp.New(`[ \t\r]*\n[\s>]*`)
 )
 
 func unescaped(text string) string {
@@ -87,7 +88,7 @@ func unescaped(text string) string {
 	})
 }
 
-var base64Run = regexp.MustCompile(`[\w+/-]{24,}`)
+var base64Run = lazyregexp.New(`[\w+/-]{24,}`)
 
 // decodedRuns returns the readable lines that the texts have in base64. It decodes each run from four offsets,
 // because a word or a path may precede the base64 without a gap.
@@ -107,11 +108,11 @@ func decodedRuns(texts []string) string {
 }
 
 var (
-	oauthStart = regexp.MustCompile(`AQ[EI][A-C]`)
-	jwtForm    = regexp.MustCompile(`e(?:y[JA]|w[o0])[\w-]{10,}\.e(?:y[JA]|w[o0])[\w-]*\.[\w-]*`)
-	bearerRest = regexp.MustCompile(`^[A-Za-z0-9+/]*=*`)
+	oauthStart = lazyregexp.New(`AQ[EI][A-C]`)
+	jwtForm    = lazyregexp.New(`e(?:y[JA]|w[o0])[\w-]{10,}\.e(?:y[JA]|w[o0])[\w-]*\.[\w-]*`)
+	bearerRest = lazyregexp.New(`^[A-Za-z0-9+/]*=*`)
 	// generatedBearer matches a decoded service token up to the end of a secret from NewSecret.
-	generatedBearer = regexp.MustCompile(`^` + bearerMagic + `[!-9;-~]+:[\w-]{22}`)
+	generatedBearer = lazyregexp.New(`^` + bearerMagic + `[!-9;-~]+:[\w-]{22}`)
 )
 
 // tokensIn returns the strings that have the form of a token. Letters may follow a token without a gap, so its
@@ -129,7 +130,7 @@ func tokensIn(text string) (tokens []string) {
 	for _, rest := range strings.Split(text, encodedMagic)[1:] {
 		run := encodedMagic + bearerRest.FindString(rest)
 		data, _ := base64.RawStdEncoding.DecodeString(strings.TrimRight(run, "=")) // it returns the bytes before an error
-		if generated := generatedBearer.Find(data); generated != nil {
+		if generated := generatedBearer.Compiled().Find(data); generated != nil {
 			// A file token may have a longer secret.
 			if b, ok := ParseBearer(run); ok && !strings.ContainsFunc(b.Secret.Reveal(), separatedBy("")) {
 				tokens = append(tokens, run)

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"regexp"
 	"strings"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/safetext"
 )
 
@@ -80,7 +80,7 @@ func (hidden) LogValue() slog.Value { return slog.StringValue(redacted) }
 func (hidden) MarshalText() ([]byte, error) { return []byte(redacted), nil }
 
 // afterScheme matches whatever follows the name of an HTTP authentication scheme.
-var afterScheme = regexp.MustCompile(`(\b(?i:basic|bearer|apikey) +)\S+`)
+var afterScheme = lazyregexp.New(`(\b(?i:basic|bearer|apikey) +)\S+`)
 
 // Redact returns the text with each credential in it replaced by "[redacted]": service
 // account tokens, OAuth tokens, join tokens, and what follows the name of an HTTP

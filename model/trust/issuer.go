@@ -9,10 +9,10 @@ import (
 	"fmt"
 	"net/netip"
 	"net/url"
-	"regexp"
 	"strings"
 	"unicode"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/spelling"
 	"jeton/internal/text/strictjson"
 	"jeton/model/token"
@@ -157,7 +157,7 @@ func isPlain(text string) bool {
 	return text == strings.TrimSpace(text) && !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-var fileName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$`)
+var fileName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$`)
 
 func (i Issuer) checkKeys() error {
 	switch {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/spelling"
 )
 
@@ -21,7 +21,7 @@ type shape struct {
 }
 
 func numericID(claim string) shape {
-	return shape{claim, regexp.MustCompile(`^[0-9*]+$`).MatchString, "it is a number that the provider assigns, not a name, and each claim needs its own --claim"}
+	return shape{claim, lazyregexp.New(`^[0-9*]+$`).MatchString, "it is a number that the provider assigns, not a name, and each claim needs its own --claim"}
 }
 
 func fullRef(claim string) shape {
@@ -39,7 +39,7 @@ func fullRef(claim string) shape {
 var noBranch = shape{"branch", func(string) bool { return false }, "the provider sends no such claim, so use [ref] in its place"}
 
 func oneEvent(claim string) shape {
-	return shape{claim, regexp.MustCompile(`^[a-z_*]+$`).MatchString, "it is one event in lower case, such as push, and a second event needs a second trust"}
+	return shape{claim, lazyregexp.New(`^[a-z_*]+$`).MatchString, "it is one event in lower case, such as push, and a second event needs a second trust"}
 }
 
 // shapes are by the name of the preset.

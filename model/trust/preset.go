@@ -3,10 +3,10 @@ package trust
 import (
 	"maps"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/wildcard"
 	"jeton/model/workload"
 )
@@ -29,7 +29,7 @@ type platform struct {
 	url     string // the default; "" if there is none
 	example string // of a URL, if there is no default
 	// known matches HOST/PATH of the issuers that belong to the platform even without a preset.
-	known *regexp.Regexp
+	known *lazyregexp.Regexp
 	// identities are the conditions that limit a trust to one owner; the first match counts.
 	identities []identity
 	advice     string // names such conditions
@@ -47,17 +47,17 @@ var actionsEvent = event{"event_name", "[issue_comment] and [workflow_run]"}
 // identity is a form of condition that no stranger can meet.
 type identity struct {
 	claim string
-	form  *regexp.Regexp // of the condition's value, stars included
+	form  *lazyregexp.Regexp // of the condition's value, stars included
 	// idClaim is set if the condition rests on a name, which a stranger can register once it is
 	// free. It is the claim to use instead.
 	idClaim string
 }
 
 var (
-	exact = regexp.MustCompile(`^[^*]+$`)
+	exact = lazyregexp.New(`^[^*]+$`)
 	// In a path, the owner's name must be complete: acme* also matches acme-evil.
-	ownerPath   = regexp.MustCompile(`^[^*/]+/`)
-	ownerOrPath = regexp.MustCompile(`^[^*/]+(/|$)`)
+	ownerPath   = lazyregexp.New(`^[^*/]+/`)
+	ownerOrPath = lazyregexp.New(`^[^*/]+(/|$)`)
 )
 
 // platforms has a row for each preset. Some claims are missing on purpose: anybody can call a
@@ -66,14 +66,14 @@ var (
 var platforms = map[string]platform{
 	GitHub: {
 		url:   "https://token.actions.githubusercontent.com",
-		known: regexp.MustCompile(`^token\.actions\.(githubusercontent|[^/]+\.ghe)\.com(/|$)|/_services/token$`),
+		known: lazyregexp.New(`^token\.actions\.(githubusercontent|[^/]+\.ghe)\.com(/|$)|/_services/token$`),
 		identities: []identity{
 			{"repository_id", exact, ""},
 			{"repository_owner_id", exact, ""},
 			{"enterprise_id", exact, ""},
-			{"sub", regexp.MustCompile(`^repo:[^*/:@]+@\d+/|^repository(_owner)?_id:\d+(:|$)`), ""},
-			{"sub", regexp.MustCompile(`^repo:[^*/:@]+[/@]`), "repository_id"},
-			{"sub", regexp.MustCompile(`^repository_owner:[^*:]+(:|$)`), "repository_owner_id"},
+			{"sub", lazyregexp.New(`^repo:[^*/:@]+@\d+/|^repository(_owner)?_id:\d+(:|$)`), ""},
+			{"sub", lazyregexp.New(`^repo:[^*/:@]+[/@]`), "repository_id"},
+			{"sub", lazyregexp.New(`^repository_owner:[^*:]+(:|$)`), "repository_owner_id"},
 			{"repository", ownerPath, "repository_id"},
 			{"workflow_ref", ownerPath, "repository_id"},
 			{"repository_owner", exact, "repository_owner_id"},
@@ -85,12 +85,12 @@ var platforms = map[string]platform{
 	},
 	Forgejo: {
 		example: "https://codeberg.org/api/actions",
-		known:   regexp.MustCompile(`/api/actions$`),
+		known:   lazyregexp.New(`/api/actions$`),
 		identities: []identity{
 			{"repository_id", exact, ""},
 			{"repository_owner_id", exact, ""},
 			// In repo:OWNER-123/, the number may be an id or a part of the name.
-			{"sub", regexp.MustCompile(`^repo:[^*/:]+/`), "repository_id"},
+			{"sub", lazyregexp.New(`^repo:[^*/:]+/`), "repository_id"},
 			{"repository", ownerPath, "repository_id"},
 			{"workflow_ref", ownerPath, "repository_id"},
 			{"repository_owner", exact, "repository_owner_id"},
@@ -101,14 +101,14 @@ var platforms = map[string]platform{
 	},
 	GitLab: {
 		url:   "https://gitlab.com",
-		known: regexp.MustCompile(`^gitlab\.[^/]+$`),
+		known: lazyregexp.New(`^gitlab\.[^/]+$`),
 		identities: []identity{
 			{"project_id", exact, ""},
 			{"namespace_id", exact, ""},
 			{"job_project_id", exact, ""},
 			{"job_namespace_id", exact, ""},
-			{"sub", regexp.MustCompile(`^project_id:\d+(:|$)`), ""},
-			{"sub", regexp.MustCompile(`^project_path:[^*/:]+/`), "project_id"},
+			{"sub", lazyregexp.New(`^project_id:\d+(:|$)`), ""},
+			{"sub", lazyregexp.New(`^project_path:[^*/:]+/`), "project_id"},
 			{"project_path", ownerPath, "project_id"},
 			{"job_project_path", ownerPath, "job_project_id"},
 			{"namespace_path", ownerOrPath, "namespace_id"},
@@ -122,10 +122,10 @@ var platforms = map[string]platform{
 	// A cluster and a trust domain have one owner, who also controls their names.
 	Kubernetes: {
 		url:   "https://kubernetes.default.svc.cluster.local",
-		known: regexp.MustCompile(`^(kubernetes\.default\.svc([./]|$)|oidc\.eks\.[^/]+\.amazonaws\.com/|container\.googleapis\.com/|[^/]+\.oic\.prod-aks\.azure\.com/)`),
+		known: lazyregexp.New(`^(kubernetes\.default\.svc([./]|$)|oidc\.eks\.[^/]+\.amazonaws\.com/|container\.googleapis\.com/|[^/]+\.oic\.prod-aks\.azure\.com/)`),
 		identities: []identity{
-			{"sub", regexp.MustCompile(`^system:serviceaccount:[^*:]`), ""},
-			{"/kubernetes.io/namespace", regexp.MustCompile(`[a-z0-9]`), ""},
+			{"sub", lazyregexp.New(`^system:serviceaccount:[^*:]`), ""},
+			{"/kubernetes.io/namespace", lazyregexp.New(`[a-z0-9]`), ""},
 			{"/kubernetes.io/serviceaccount/uid", exact, ""},
 			{"/kubernetes.io/pod/uid", exact, ""},
 		},
@@ -134,12 +134,12 @@ var platforms = map[string]platform{
 	},
 	SPIFFE: {
 		example:    "spiffe://example.org",
-		identities: []identity{{"sub", regexp.MustCompile(`^spiffe://[^*/]+/.*[^*/]`), ""}},
+		identities: []identity{{"sub", lazyregexp.New(`^spiffe://[^*/]+/.*[^*/]`), ""}},
 		advice:     "add [sub] in the form spiffe://DOMAIN/PATH",
 	},
 	Google: {
 		url:   "https://accounts.google.com",
-		known: regexp.MustCompile(`^accounts\.google\.com$`),
+		known: lazyregexp.New(`^accounts\.google\.com$`),
 		identities: []identity{
 			{"sub", exact, ""},
 			{"/google/compute_engine/project_number", exact, ""},
@@ -236,4 +236,4 @@ func narrows(claims map[string]string, names ...string) bool {
 }
 
 // namesRef reports whether a condition on a job's sub limits its ref or environment.
-var namesRef = regexp.MustCompile(`:(ref|environment):[^*]|:pull_request$`).MatchString
+var namesRef = lazyregexp.New(`:(ref|environment):[^*]|:pull_request$`).MatchString

@@ -2,19 +2,19 @@ package trust
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/safetext"
 )
 
 // sharedIssuer matches the URLs of platforms without a preset that sign the JWTs of all customers.
-var sharedIssuer = regexp.MustCompile(`(?i)^https://(app(\.eu)?\.terraform\.io|agent\.buildkite\.com|api\.pulumi\.com/oidc|` +
+var sharedIssuer = lazyregexp.New(`(?i)^https://(app(\.eu)?\.terraform\.io|agent\.buildkite\.com|api\.pulumi\.com/oidc|` +
 	`oidc\.(circleci|deno|vercel)\.com|login\.app\.env0\.com|scalr\.io)/?$`)
 
 // customerClaim matches the names of claims that say whose workload it is, such as organization_slug.
-var customerClaim = regexp.MustCompile(`(?i)(^|[^a-z])(org|organi[sz]ation|owner|tenant|customer|account|hd|email)_?(name|slug)?$`)
+var customerClaim = lazyregexp.New(`(?i)(^|[^a-z])(org|organi[sz]ation|owner|tenant|customer|account|hd|email)_?(name|slug)?$`)
 
 // labels are the words in a subject that are the same for all customers.
 var labels = strings.Fields(`organization organisation org orgs owner tenant tenants customer account accounts team user users
@@ -62,4 +62,4 @@ func namesCustomer(claim, value string) bool {
 		claim == "sub" && ownDomain.MatchString(value)
 }
 
-var ownDomain = regexp.MustCompile(`@[^*]+\.[^*]+$`)
+var ownDomain = lazyregexp.New(`@[^*]+\.[^*]+$`)

@@ -8,13 +8,13 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"jeton/client/dnscache"
 	"jeton/cluster/peer"
+	"jeton/internal/text/lazyregexp"
 )
 
 // listenAddress is one of a node's two ports, resolved.
@@ -224,7 +224,7 @@ func interfaceAddresses() ([]netip.Addr, error) {
 
 // internalInterface matches the interfaces that Docker, Podman, Kubernetes, LXC and
 // hypervisors create: other machines cannot reach their addresses.
-var internalInterface = regexp.MustCompile(`^(docker|br-[0-9a-f]{12}$|veth|podman|cni|cbr0|flannel|cali|vxlan|cilium|lxc|lxdbr|incusbr|kube|nodelocaldns|weave|virbr|vnet|vmnet|vboxnet)`)
+var internalInterface = lazyregexp.New(`^(docker|br-[0-9a-f]{12}$|veth|podman|cni|cbr0|flannel|cali|vxlan|cilium|lxc|lxdbr|incusbr|kube|nodelocaldns|weave|virbr|vnet|vmnet|vboxnet)`)
 
 // reachable are the addresses that other machines may reach, those on default routes first.
 func reachable(all []interfaceAddress, route []netip.Addr) []netip.Addr {

@@ -5,11 +5,11 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"jeton/internal/system/machine"
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/spelling"
 	"jeton/model/clustersettings"
 )
@@ -86,7 +86,7 @@ func settingMeantBy(variable string) string {
 }
 
 // protectedVariable matches the groups of settings whose absence shows only after a loss or an incident.
-var protectedVariable = regexp.MustCompile(`(?i)^` + variablePrefix + `(BACKUP|PATH|XPACK)_`)
+var protectedVariable = lazyregexp.New(`(?i)^` + variablePrefix + `(BACKUP|PATH|XPACK)_`)
 
 // checkUnknownVariable refuses a near miss. Other variables pass, because scripts have their own JETON_… names.
 func (all *sources) checkUnknownVariable(name, text string) error {

@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/netip"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"jeton/auth/audit"
 	"jeton/fsm"
 	"jeton/internal/text/bytesize"
+	"jeton/internal/text/lazyregexp"
 	"jeton/model/token"
 )
 
@@ -85,7 +85,7 @@ func pathsFormat(field *[]string) format {
 }
 
 // hostName is the form of a DNS name.
-var hostName = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,251}[A-Za-z0-9])?\.?$`)
+var hostName = lazyregexp.New(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,251}[A-Za-z0-9])?\.?$`)
 
 func hostFormat(field *string) format {
 	return into(field, "an IP address, a host name, _local_, _site_, _global_ or 0.0.0.0, without a port, which http.port and transport.port set", func(text string) (string, bool) {

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
+	"jeton/internal/text/lazyregexp"
 )
 
 // Bounds that keep a few placeholders from expanding to more than fits in memory.
@@ -78,7 +78,7 @@ func (p *placeholders) expandSetting(name string) error {
 
 // onePlaceholder matches a value that is a placeholder of a variable and nothing else. A random
 // secret is never of this form.
-var onePlaceholder = regexp.MustCompile(`^\$\{[A-Za-z_]\w*(:[^{}]*)?\}$`)
+var onePlaceholder = lazyregexp.New(`^\$\{[A-Za-z_]\w*(:[^{}]*)?\}$`)
 
 // whyLiteral protects what already depends on the characters "${": a secret that other nodes
 // share, and a directory with data. It returns "" for all other values.

@@ -10,6 +10,7 @@ import (
 
 	"jeton/auth/oidc"
 	"jeton/internal/system/localfile"
+	"jeton/internal/text/lazyregexp"
 	"jeton/model/token"
 )
 
@@ -118,7 +119,7 @@ func (p provider) readSecret() (token.Secret, error) {
 	return token.SecretFrom(secret), nil
 }
 
-var providerSetting = regexp.MustCompile(`^` + regexp.QuoteMeta(providerPrefix) + `([\w-]{1,64})(\.|$)`)
+var providerSetting = lazyregexp.New(`^` + regexp.QuoteMeta(providerPrefix) + `([\w-]{1,64})(\.|$)`)
 
 // providerIn returns the name of the provider that a setting belongs to, or "".
 func providerIn(setting string) string {

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/timevalue"
 )
 
@@ -194,7 +194,7 @@ func readEnvironment(environ []string, others ...source) (variables source, unkn
 
 // serviceLink matches the variables that Kubernetes gives a pod for each Service. Those of a Service
 // called jeton-http even include JETON_HTTP_PORT.
-var serviceLink = regexp.MustCompile(`^\w+_(SERVICE_(HOST|PORT\w*)=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP)\w*=)`)
+var serviceLink = lazyregexp.New(`^\w+_(SERVICE_(HOST|PORT\w*)=|PORT=(tcp|udp|sctp)://|PORT_\d+_(TCP|UDP|SCTP)\w*=)`)
 
 // variableOf returns the environment variable that sets a setting.
 func variableOf(setting string) string {

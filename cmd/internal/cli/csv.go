@@ -4,9 +4,10 @@ import (
 	"bytes"
 	"encoding/csv"
 	"io"
-	"regexp"
 	"strings"
 	"time"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // Cells has the name of each column of -o csv, and its value in one row.
@@ -58,7 +59,7 @@ func (c *csvWriter) flush() error {
 
 // formula matches where a spreadsheet would begin to calculate. In many languages, a semicolon also
 // begins a cell, and a line break a row, even inside quotes.
-var formula = regexp.MustCompile(`(^|[;\n])([\p{Zs}"]*[-=+@＝＋－＠])`)
+var formula = lazyregexp.New(`(^|[;\n])([\p{Zs}"]*[-=+@＝＋－＠])`)
 
 // asText returns a value that neither a spreadsheet nor a terminal acts on.
 func asText(value string) string {

@@ -1,12 +1,13 @@
 package cli
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 const emptyIsAValue = "jeton_empty_is_a_value"
@@ -17,7 +18,7 @@ func AllowEmpty(flags *pflag.FlagSet, name string) {
 }
 
 // fileOperand matches the usage line of a command whose argument is a file or a directory.
-var fileOperand = regexp.MustCompile(`^\S+ (FILE|DIRECTORY)`)
+var fileOperand = lazyregexp.New(`^\S+ (FILE|DIRECTORY)`)
 
 // refuseEmpty stops a script whose variable is unset. If the flag counted as absent, the command would act on a
 // different cluster, as a different user, or without the file.

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/shell"
 )
@@ -39,14 +40,14 @@ func WithExtra(args []string, n int, separator string) string {
 
 var (
 	// separators matches the punctuation of names, times, addresses and rules, but not the colon of USER:PASSWORD.
-	separators = regexp.MustCompile(`://|: |[ ,=/*]`)
+	separators = lazyregexp.New(`://|: |[ ,=/*]`)
 	// ordinaryPart matches a word, or a number with its unit, such as orders, host1, GET, 1h30m or 04T13.
-	ordinaryPart = regexp.MustCompile(`^([a-z]*|[a-z]{1,4}\d|[A-Z]{1,7}|\d{1,5}[a-z]*|(\d{1,2}[dhmsTZ])+\d{0,2})(:\d{1,5}Z?)*:?$`)
-	dateForm     = regexp.MustCompile(`^(\d{4}-\d\d-\d\d[T ][\d:.+Z -]*|\w{1,8} [a-z]{1,7} ago)$`)
-	capitalized  = regexp.MustCompile(`^[A-Z][a-z]+$| [A-Z][a-z]+=`) // a single word, or the key of a rule
-	secretLabel  = regexp.MustCompile(`(?i)(pass\w*|pwd?|secret|token|key)=`)
+	ordinaryPart = lazyregexp.New(`^([a-z]*|[a-z]{1,4}\d|[A-Z]{1,7}|\d{1,5}[a-z]*|(\d{1,2}[dhmsTZ])+\d{0,2})(:\d{1,5}Z?)*:?$`)
+	dateForm     = lazyregexp.New(`^(\d{4}-\d\d-\d\d[T ][\d:.+Z -]*|\w{1,8} [a-z]{1,7} ago)$`)
+	capitalized  = lazyregexp.New(`^[A-Z][a-z]+$| [A-Z][a-z]+=`) // a single word, or the key of a rule
+	secretLabel  = lazyregexp.New(`(?i)(pass\w*|pwd?|secret|token|key)=`)
 	// takesRecordNames matches the commands that are given names such as shop/web, and no new password.
-	takesRecordNames = regexp.MustCompile(`^\S+ (account|audit|guard|service|token|trust)( |$)`)
+	takesRecordNames = lazyregexp.New(`^\S+ (account|audit|guard|service|token|trust)( |$)`)
 )
 
 // maxOrdinary is the length above which unbroken text may be a passphrase or an imported key.
@@ -57,7 +58,7 @@ func isOrdinary(text string) bool {
 	if len(text) < MinPassword || dateForm.MatchString(text) {
 		return true
 	}
-	for _, word := range separators.Split(capitalized.ReplaceAllStringFunc(text, strings.ToLower), -1) {
+	for _, word := range separators.Compiled().Split(capitalized.ReplaceAllStringFunc(text, strings.ToLower), -1) {
 		for part := range strings.FieldsFuncSeq(word, func(r rune) bool { return strings.ContainsRune("-_.", r) }) {
 			if len(word) > maxOrdinary || !ordinaryPart.MatchString(part) {
 				return false
@@ -140,7 +141,7 @@ func (p *Program) misplacedSecrets(cmd *cobra.Command) (secrets []string) {
 }
 
 // pathForm matches how people begin and end the names of files with secrets.
-var pathForm = regexp.MustCompile(`(?i)^(~|\.\.?)/|\.(txt|token|password|passphrase|pass|pw|secret|key|pem|env)$`)
+var pathForm = lazyregexp.New(`(?i)^(~|\.\.?)/|\.(txt|token|password|passphrase|pass|pw|secret|key|pem|env)$`)
 
 func looksLikePath(s string) bool {
 	dir, _ := filepath.Split(s)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,13 +11,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/safetext"
 )
 
 // Cobra has no types for these errors.
 var (
-	wrongCount     = regexp.MustCompile(`^(?:accepts|requires) .*?(\d+) arg\(s\)`)
-	exclusiveFlags = regexp.MustCompile(`^if any flags in the group .*\[(.*)\] were all set$`)
+	wrongCount     = lazyregexp.New(`^(?:accepts|requires) .*?(\d+) arg\(s\)`)
+	exclusiveFlags = lazyregexp.New(`^if any flags in the group .*\[(.*)\] were all set$`)
 )
 
 // usageText says what is wrong with the command line.
@@ -49,7 +49,7 @@ func failureText(err error) string {
 }
 
 // citedPage matches a page of the manual as messages name it.
-var citedPage = regexp.MustCompile(`\bdocs/[a-z]+/[a-z-]+\.md(#[\w-]+)?`)
+var citedPage = lazyregexp.New(`\bdocs/[a-z]+/[a-z-]+\.md(#[\w-]+)?`)
 
 // missingArgument names the first argument of the usage line. No command needs more than one.
 func missingArgument(cmd *cobra.Command) string {
@@ -61,7 +61,7 @@ func missingArgument(cmd *cobra.Command) string {
 }
 
 // accountAndName matches the usage line of a command that is Named.
-var accountAndName = regexp.MustCompile(`ACCOUNT\[?/NAME`)
+var accountAndName = lazyregexp.New(`ACCOUNT\[?/NAME`)
 
 // extraArgument explains the first argument after the limit of a command.
 func (p *Program) extraArgument(cmd *cobra.Command, limit int) string {
@@ -131,7 +131,7 @@ func (p *Program) flagBefore(cmd *cobra.Command, arg string) *pflag.Flag {
 	return nil
 }
 
-var flagName = regexp.MustCompile(`^[a-zA-Z_.-]*`)
+var flagName = lazyregexp.New(`^[a-zA-Z_.-]*`)
 
 // ParseError words an error of cobra or pflag without the secrets that they would repeat.
 func ParseError(cmd *cobra.Command, err error) string {

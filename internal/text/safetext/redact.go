@@ -4,10 +4,11 @@ import (
 	"bytes"
 	"encoding/base64"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // Redacted stands in the place of a secret.
@@ -17,7 +18,7 @@ const Redacted = "[redacted]"
 // pattern runs only on a string that has one of its marks, and few strings do.
 var secrets = []struct {
 	marks   []string
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 	is      func(match string) bool // nil: every match is a secret
 }{
 	{
@@ -27,27 +28,27 @@ var secrets = []struct {
 		// time, which tells it from a word. It has 56 characters, and one that was decoded
 		// from a query or a form has spaces in place of its plus signs.
 		marks:   []string{"AAEAA", "jeton1.", "jeton-enroll1.", "AQE", "AQI"},
-		pattern: regexp.MustCompile(`()(?:(?:AAEAA|jeton(?:-enroll)?1\.eyJ)[\w+/%-]{24,}|AQ[EI][A-C](?:[\w+/% -]{47,52}[\w+/%-]*|[\w+/%-]{39,}))=*`),
+		pattern: lazyregexp.New(`()(?:(?:AAEAA|jeton(?:-enroll)?1\.eyJ)[\w+/%-]{24,}|AQ[EI][A-C](?:[\w+/% -]{47,52}[\w+/%-]*|[\w+/%-]{39,}))=*`),
 	},
 	{
 		// A JWT: its header and its claims are both encoded JSON, which may be indented.
 		marks:   []string{".ey", ".ew"},
-		pattern: regexp.MustCompile(`()e(?:y[JA]|w[o0])[\w-]{10,}\.e(?:y[JA]|w[o0])[\w.-]*`),
+		pattern: lazyregexp.New(`()e(?:y[JA]|w[o0])[\w-]{10,}\.e(?:y[JA]|w[o0])[\w.-]*`),
 	},
 	{
 		marks:   []string{"asic", "ASIC"},
-		pattern: regexp.MustCompile(`((?i:basic)(?: |\+|%20)+)[\w+/%-]{4,}=*`),
+		pattern: lazyregexp.New(`((?i:basic)(?: |\+|%20)+)[\w+/%-]{4,}=*`),
 		is:      isBasic,
 	},
 	{
 		marks:   []string{"earer", "EARER", "piKey", "pikey", "PIKEY"},
-		pattern: regexp.MustCompile(`((?i:bearer|apikey)(?: |\+|%20)+)[\w+/%.~-]{20,}=*`),
+		pattern: lazyregexp.New(`((?i:bearer|apikey)(?: |\+|%20)+)[\w+/%.~-]{20,}=*`),
 	},
 }
 
 // secretParameter matches a parameter whose name says that its value is secret. A password
 // has no form by which it could be recognised.
-var secretParameter = regexp.MustCompile(`((?:^|[?&;])(?i:[\w.%-]*(?:secret|pass(?:word|wd|phrase)?|pwd|token|api_?key|assertion)|authorization)=)[^&\s\[\]"\\]+`)
+var secretParameter = lazyregexp.New(`((?:^|[?&;])(?i:[\w.%-]*(?:secret|pass(?:word|wd|phrase)?|pwd|token|api_?key|assertion)|authorization)=)[^&\s\[\]"\\]+`)
 
 // Redact replaces the credentials in a message: those that RedactTokens finds, and query
 // parameters such as client_secret. It cannot recognise a password that stands by itself.

@@ -3,10 +3,10 @@ package spelling
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"strings"
 	"unicode"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/safetext"
 )
 
@@ -17,7 +17,7 @@ const Spaces = "it begins or ends with a space, so remove that space"
 const Leftover = "it looks like the leftover of a template, so set the template's variable, and quote long numbers"
 
 // leftover matches what a template leaves behind if it was not filled in, or was filled in wrongly.
-var leftover = regexp.MustCompile(strings.Join([]string{
+var leftover = lazyregexp.New(strings.Join([]string{
 	`\$[{(]|\$[A-Z_]{2}|(^|[:/])\$[a-z]|\{\{|\{%|[#%]\{`, // ${NAME}, $(NAME), $NAME, {{ name }}
 	`%[A-Z_]{3,}%|__[A-Z_]+__|@[A-Z_]+@`,
 	`<[^<>]+>|%!\w?\(|^map\[|\[object Object]`, // <no value>, <PLACEHOLDER>, and printed objects
@@ -27,7 +27,7 @@ var leftover = regexp.MustCompile(strings.Join([]string{
 }, "|"))
 
 // excluding is narrower than negated, because an id may begin with a hyphen, and a group may be "Not Assigned".
-var excluding = regexp.MustCompile(`^(!|(not|NOT|except|EXCEPT)[ (:])`)
+var excluding = lazyregexp.New(`^(!|(not|NOT|except|EXCEPT)[ (:])`)
 
 // Common returns advice about the mistakes that a value of any kind of record can have: invisible
 // characters, surrounding spaces or quotes, negations, and the leftovers of templates. The advice is
@@ -44,7 +44,7 @@ func Common(value string) string {
 	return ""
 }
 
-var quoted = regexp.MustCompile("^(\".*\"|'.*'|`.*`|«.*»|’.*’)$")
+var quoted = lazyregexp.New("^(\".*\"|'.*'|`.*`|«.*»|’.*’)$")
 
 // pasted returns advice about the characters that come along when a value is copied from elsewhere.
 func pasted(value string) string {
@@ -79,8 +79,8 @@ func nameOf(r rune) string {
 
 var (
 	// distinguishedName matches an LDAP DN, in which a star may stand for some of the components.
-	distinguishedName = regexp.MustCompile(`^(\*[^,;]*|` + component + `)(, *(\*|` + component + `))*$`)
-	several           = regexp.MustCompile(`[,;]|^\[[^\[\]]*[ "'][^\[\]]*\]$`)
+	distinguishedName = lazyregexp.New(`^(\*[^,;]*|` + component + `)(, *(\*|` + component + `))*$`)
+	several           = lazyregexp.New(`[,;]|^\[[^\[\]]*[ "'][^\[\]]*\]$`)
 )
 
 const component = `[\w.*-]+ *=(\\.|"[^"]*"|[^,;\\])*`

@@ -1,15 +1,16 @@
 package spelling
 
 import (
-	"regexp"
 	"strings"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 var (
 	// wordIn splits names such as notPaths, NOT_PATHS and shop-no-admin.
-	wordIn = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+|[!~≠¬]|^[-^]`)
+	wordIn = lazyregexp.New(`[A-Z]?[a-z]+|[A-Z]+|[!~≠¬]|^[-^]`)
 	// negation also matches a prefix without a separator, as in notpaths, but not short words such as nodes.
-	negation = regexp.MustCompile(`^([-^!~≠¬]|no[nt]?$|(no|un)[a-z]{4}|never|den[yi]|disa|distrust|exc[el]|without|forbid|block|blacklist|reject|refuse|ignore|skip)|not$`)
+	negation = lazyregexp.New(`^([-^!~≠¬]|no[nt]?$|(no|un)[a-z]{4}|never|den[yi]|disa|distrust|exc[el]|without|forbid|block|blacklist|reject|refuse|ignore|skip)|not$`)
 )
 
 // Negations counts the parts of a name that negate or deny, such as the "not" of notPaths.

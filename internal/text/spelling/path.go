@@ -2,27 +2,28 @@ package spelling
 
 import (
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 var (
 	// variable matches a segment that a router, a template or a regular expression lets vary. Signs
 	// that real paths have, as in /Products(1), /$metadata and /c++, are not enough.
-	variable = regexp.MustCompile(strings.Join([]string{
+	variable = lazyregexp.New(strings.Join([]string{
 		`<.*>|\[.*\]|[{}]|\\[dwS]|.\*|\*.`,    // Flask, Next.js, OpenAPI, Spring, character classes and globs
 		`(^|[.-]):\w|^%[sdv]$|^\+$|\.\+|\(\?`, // Express, Rails, printf, MQTT and regular expressions
 		`\$\(|^\$(\w*(id|Id|ID)|[A-Z_]+|\d)$|^__[A-Z_]+__$`,
 	}, "|"))
 	// prefix and suffix match what surrounds the path itself: nginx's modifiers, a URL's origin,
 	// Envoy's and Traefik's matchers, anchors, and the ways to say "and everything below".
-	prefix = regexp.MustCompile("^((\\^~|~\\*?|=) +|\\^|https?://[^/]+|(?i:prefix|exact|path|pathprefix) *[:=(] *`?)+")
-	suffix = regexp.MustCompile("(\\$|`\\)|/\\?|\\(/\\.[*+]\\)\\??|\\(/\\|\\$\\)(\\(\\.\\*\\))?|/(\\*\\*|\\.\\.\\.|\\(?\\.\\*\\)?|\\{\\*\\*\\}|\\{\\$\\}))+$")
+	prefix = lazyregexp.New("^((\\^~|~\\*?|=) +|\\^|https?://[^/]+|(?i:prefix|exact|path|pathprefix) *[:=(] *`?)+")
+	suffix = lazyregexp.New("(\\$|`\\)|/\\?|\\(/\\.[*+]\\)\\??|\\(/\\|\\$\\)(\\(\\.\\*\\))?|/(\\*\\*|\\.\\.\\.|\\(?\\.\\*\\)?|\\{\\*\\*\\}|\\{\\$\\}))+$")
 
 	unescape   = strings.NewReplacer(`[^/]`, `[x]`, `\/`, `/`, `\.`, `.`, `\-`, `-`)
-	withMethod = regexp.MustCompile(`^[A-Z]+[ :]+/`)
-	plainPath  = regexp.MustCompile(`^(/[\w.~@*-]+)+/?$`)
+	withMethod = lazyregexp.New(`^[A-Z]+[ :]+/`)
+	plainPath  = lazyregexp.New(`^(/[\w.~@*-]+)+/?$`)
 )
 
 // Path returns advice about a path of a rule, or a public path.

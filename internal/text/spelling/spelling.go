@@ -6,38 +6,39 @@ package spelling
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // NoNegations is the advice for a key or a value that tries to exclude something.
 const NoNegations = "rules have no negations or denials, so list only what is allowed"
 
-var negated = regexp.MustCompile(`^[!^~-][\w.*@-]+(/[\w.*@-]+)?$|^-/|(^|/)!|\(\?<?!|^(?i:not|except)[ (:]|^NOT?-`)
+var negated = lazyregexp.New(`^[!^~-][\w.*@-]+(/[\w.*@-]+)?$|^-/|(^|/)!|\(\?<?!|^(?i:not|except)[ (:]|^NOT?-`)
 
 // IsNegated reports whether a value tries to exclude something, as !admin does.
 func IsNegated(value string) bool { return negated.MatchString(value) }
 
 // identities match the names that other systems have for the account NAMESPACE/SERVICE.
 var identities = []struct {
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 	account string
 }{
-	{regexp.MustCompile(`^(?:.*/)?ns/([\w*-]+)/sa/([\w*-]+)$`), "$1/$2"}, // SPIFFE and Istio
-	{regexp.MustCompile(`^(?:.*/)?ns/([\w*-]+)/\*$`), "$1/*"},
-	{regexp.MustCompile(`^system:serviceaccounts:([\w-]+)$`), "$1/*"}, // Kubernetes
-	{regexp.MustCompile(`^(?:system:serviceaccount:|[sS]ervice[aA]ccount[:/])([\w*-]+)[:/]([\w*-]+)$`), "$1/$2"},
-	{regexp.MustCompile(`^([\w*-]+)\.([\w-]+)\.(?:svc|serviceaccount)\b[\w.]*$`), "$2/$1"}, // its DNS, and Linkerd
-	{regexp.MustCompile(`^(?:serviceAccount:)?([\w-]+)@([\w-]+)\.iam\.gserviceaccount\.com$`), "$2/$1"},
-	{regexp.MustCompile(`^spiffe://[^/]+/([\w-]+)/([\w*-]+)$`), "$1/$2"},
-	{regexp.MustCompile(`^([\w-]+):([\w*-]+)$`), "$1/$2"},
+	{lazyregexp.New(`^(?:.*/)?ns/([\w*-]+)/sa/([\w*-]+)$`), "$1/$2"}, // SPIFFE and Istio
+	{lazyregexp.New(`^(?:.*/)?ns/([\w*-]+)/\*$`), "$1/*"},
+	{lazyregexp.New(`^system:serviceaccounts:([\w-]+)$`), "$1/*"}, // Kubernetes
+	{lazyregexp.New(`^(?:system:serviceaccount:|[sS]ervice[aA]ccount[:/])([\w*-]+)[:/]([\w*-]+)$`), "$1/$2"},
+	{lazyregexp.New(`^([\w*-]+)\.([\w-]+)\.(?:svc|serviceaccount)\b[\w.]*$`), "$2/$1"}, // its DNS, and Linkerd
+	{lazyregexp.New(`^(?:serviceAccount:)?([\w-]+)@([\w-]+)\.iam\.gserviceaccount\.com$`), "$2/$1"},
+	{lazyregexp.New(`^spiffe://[^/]+/([\w-]+)/([\w*-]+)$`), "$1/$2"},
+	{lazyregexp.New(`^([\w-]+):([\w*-]+)$`), "$1/$2"},
 }
 
 var (
-	plainAccount = regexp.MustCompile(`^[\w*-]+/[\w*-]+$`)
-	anyText      = regexp.MustCompile(`\(?(\.|\\[wd]|\[[^\]]+\])[*+]\??\)?|\{\w+\}|<\w+>|%`)
-	alternatives = regexp.MustCompile(`\||\{[^}]*,[^}]*\}`)
+	plainAccount = lazyregexp.New(`^[\w*-]+/[\w*-]+$`)
+	anyText      = lazyregexp.New(`\(?(\.|\\[wd]|\[[^\]]+\])[*+]\??\)?|\{\w+\}|<\w+>|%`)
+	alternatives = lazyregexp.New(`\||\{[^}]*,[^}]*\}`)
 )
 
 const ownValues = "give each alternative as its own value"

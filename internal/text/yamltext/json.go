@@ -2,13 +2,14 @@ package yamltext
 
 import (
 	"encoding/json"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"jeton/internal/text/lazyregexp"
 )
 
 // jsonString matches a string, and the colon after it if it is a key.
-var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(?:\s*:)?`)
+var jsonString = lazyregexp.New(`"(?:[^"\\]|\\.)*"(?:\s*:)?`)
 
 // fromJSON rewrites valid JSON as YAML with the same lines. The library refuses some JSON:
 // surrogate pairs, a leading tab, long keys, and a line break before a colon.

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
+	"jeton/internal/text/lazyregexp"
 	"jeton/internal/text/strictjson"
 )
 
@@ -105,17 +105,17 @@ func commentLine(n *yaml.Node) (line int) {
 func IsNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
 
 var (
-	tabsBeforeNothing = regexp.MustCompile(`(?m)^ *\t[ \t]*(#|$)`)
-	longTagPrefix     = regexp.MustCompile(`(^|[\n\r\x{85}\x{2028}\x{2029}])%TAG[ \t]+\S+[ \t]+\S{64}`)
-	tabIndent         = regexp.MustCompile(`(?m)^ *\t`)
-	indentAndKey      = regexp.MustCompile(`(?m)^[ \x{A0}]*(-[ \x{A0}]+)?([\w.-]+:[ \x{A0}]+)?`)
-	markdownFence     = regexp.MustCompile("(?m)^```")
-	slashComment      = regexp.MustCompile(`^(//|/\*+([^\s/,\]}]*\s+[^\s,\]}#]|\w+\*/))`) // but not a path such as /*/orders
-	slashLine         = regexp.MustCompile(`(?m)^ *//`)
-	flowPlaceholder   = regexp.MustCompile(`(?m)^[^#\n]*[\[,] *\$\{`)
-	flowVariable      = regexp.MustCompile(`(?m)^[^#\n]*[\[,] *[\w^/][^\s,"'\]]*[{\[]`)
-	leadingStar       = regexp.MustCompile(`(?m)^[^#\n]*([\[,] *|[:-] +)\*([^\w-]|$)`)
-	libraryError      = regexp.MustCompile(`^(?:yaml: )?(?:line (\d+): )?(.*)`)
+	tabsBeforeNothing = lazyregexp.New(`(?m)^ *\t[ \t]*(#|$)`)
+	longTagPrefix     = lazyregexp.New(`(^|[\n\r\x{85}\x{2028}\x{2029}])%TAG[ \t]+\S+[ \t]+\S{64}`)
+	tabIndent         = lazyregexp.New(`(?m)^ *\t`)
+	indentAndKey      = lazyregexp.New(`(?m)^[ \x{A0}]*(-[ \x{A0}]+)?([\w.-]+:[ \x{A0}]+)?`)
+	markdownFence     = lazyregexp.New("(?m)^```")
+	slashComment      = lazyregexp.New(`^(//|/\*+([^\s/,\]}]*\s+[^\s,\]}#]|\w+\*/))`) // but not a path such as /*/orders
+	slashLine         = lazyregexp.New(`(?m)^ *//`)
+	flowPlaceholder   = lazyregexp.New(`(?m)^[^#\n]*[\[,] *\$\{`)
+	flowVariable      = lazyregexp.New(`(?m)^[^#\n]*[\[,] *[\w^/][^\s,"'\]]*[{\[]`)
+	leadingStar       = lazyregexp.New(`(?m)^[^#\n]*([\[,] *|[:-] +)\*([^\w-]|$)`)
+	libraryError      = lazyregexp.New(`^(?:yaml: )?(?:line (\d+): )?(.*)`)
 )
 
 const unquotedStar = "has a value that begins with '*': put it in quotes"
@@ -142,7 +142,7 @@ func explain(text string, err error) *SyntaxError {
 		from += strings.IndexByte(text[from:], '\n') + 1
 	}
 	for _, cause := range []struct {
-		pattern  *regexp.Regexp
+		pattern  *lazyregexp.Regexp
 		symptoms []string
 		reason   string
 	}{
