@@ -27,7 +27,7 @@ type row struct {
 func (r row) isPage() bool { return strings.HasPrefix(r.line, "/") }
 
 // rows name the records of world.fill. The namespace shop is the same in both clusters.
-var rows = slices.Concat(commands, pages)
+var rows = slices.Concat(commands, pages, startAndPrune)
 
 var commands = []row{
 	{"token list", all, "shop/web/host"},

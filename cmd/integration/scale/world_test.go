@@ -52,6 +52,7 @@ func newWorld(t testing.TB, node string, provider *signintest.Provider, s size, 
 	w.browser = &http.Client{Jar: jar, Transport: transport}
 
 	w.fill(t, s)
+	w.writePruneFile(t, s)
 	for file, line := range map[string]string{"all.yml": "export", "shop.yml": "export shop"} {
 		must(t, os.WriteFile(filepath.Join(w.dir, file), []byte(w.command(t, line)), 0o600))
 	}
