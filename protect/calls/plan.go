@@ -71,6 +71,7 @@ func (r Report) ServiceChange(name string, before, after *service.Policy, accoun
 // AccountChange returns the impact of a change or the deletion of an account. Only a service that names the
 // account can cut it off, so candidates are those of RuleIndex for the state of policies.
 func (r Report) AccountChange(before, after Account, candidates []*fsm.Record, policies Policies) Impact {
+	candidates = slices.DeleteFunc(slices.Clone(candidates), r.wasNeverCalled)
 	lost, m := cutOffs{}, new(comparison)
 	for _, record := range candidates {
 		allowed := slices.DeleteFunc(r.callsTo(record.Name, before.Account), func(c service.Calls) bool { return c.Outcome != service.Allowed })
@@ -93,6 +94,14 @@ func (r Report) AccountChange(before, after Account, candidates []*fsm.Record, p
 		}
 	}
 	return r.withMissingNodes(impact)
+}
+
+// wasNeverCalled is cheaper than a search for one account's calls.
+func (r Report) wasNeverCalled(record *fsm.Record) bool {
+	for range r.State.Callers(record.Name) {
+		return false
+	}
+	return true
 }
 
 func (r Report) withMissingNodes(impact Impact) Impact {
