@@ -16,8 +16,9 @@ const maxIndexed = 4 << 20
 // account that it changes. The zero value is ready to use.
 type RuleIndex struct {
 	version  fsm.RecordsVersion
-	size     int                 // of the services that were read
-	services map[string][]string // by the indexKey of each string in any version of their records
+	size     int                    // of the services that were read
+	services map[string][]string    // by the indexKey of each string in any version of their records
+	current  map[string]*fsm.Record // by name, because a search in the state costs much more
 }
 
 // Candidates returns the services of the state that may name the caller or one of its roles, in the order of their names.
@@ -32,7 +33,7 @@ func (x *RuleIndex) Candidates(state *fsm.State, who service.Caller) (records []
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		if record, exists := state.Record(fsm.ServiceKind, name); exists {
+		if record, exists := x.current[name]; exists {
 			records = append(records, record)
 		}
 	}
@@ -42,14 +43,16 @@ func (x *RuleIndex) Candidates(state *fsm.State, who service.Caller) (records []
 // update reads only the changed services, because a plan can alternate between services and accounts.
 func (x *RuleIndex) update(state *fsm.State) {
 	if x.services == nil {
-		x.services = map[string][]string{}
+		x.services, x.current = map[string][]string{}, map[string]*fsm.Record{}
 	}
-	_, added := state.RecordsVersion().ChangesSince(x.version)
+	removed, added := state.RecordsVersion().ChangesSince(x.version)
 	x.version = state.RecordsVersion()
-	for _, record := range added {
-		if record.Kind != fsm.ServiceKind {
-			continue
-		}
+	isOtherKind := func(record *fsm.Record) bool { return record.Kind != fsm.ServiceKind }
+	for _, record := range slices.DeleteFunc(removed, isOtherKind) {
+		delete(x.current, record.Name)
+	}
+	for _, record := range slices.DeleteFunc(added, isOtherKind) {
+		x.current[record.Name] = record
 		text := "*"
 		if x.size += len(record.Fields.JSON); x.size <= maxIndexed {
 			text = string(record.Fields.JSON)
