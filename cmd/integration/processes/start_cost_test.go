@@ -13,7 +13,6 @@ func TestPackagesInitializeLittle(t *testing.T) {
 	t.Parallel()
 	const maxAllocations = 6500
 	cmd := programtest.Command(t, "version")
-	cmd.Args[0] = "jeton" // under the name of a test, lazyregexp compiles at once
 	cmd.Env = append(cmd.Env, "GODEBUG=inittrace=1")
 	trace, err := cmd.CombinedOutput()
 	if err != nil {

@@ -3,25 +3,23 @@
 package lazyregexp
 
 import (
-	"os"
 	"regexp"
-	"strings"
 	"sync"
 )
 
 // Regexp forwards the common methods of regexp.Regexp. Compiled gives access to the others.
 type Regexp struct{ Compiled func() *regexp.Regexp }
 
-var inTest = len(os.Args) > 0 && strings.HasSuffix(strings.TrimSuffix(os.Args[0], ".exe"), ".test")
+var patterns []string
 
-// New is regexp.MustCompile for a package variable. Tests compile at once, so an invalid pattern fails them all.
+// New is regexp.MustCompile for a package variable. Call it only while packages are initialized.
 func New(pattern string) *Regexp {
-	r := &Regexp{sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })}
-	if inTest {
-		r.Compiled()
-	}
-	return r
+	patterns = append(patterns, pattern)
+	return &Regexp{sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })}
 }
+
+// Patterns returns the patterns of all packages in the program, so that a test can find an invalid pattern.
+func Patterns() []string { return patterns }
 
 func (r *Regexp) Match(b []byte) bool                    { return r.Compiled().Match(b) }
 func (r *Regexp) MatchString(s string) bool              { return r.Compiled().MatchString(s) }
