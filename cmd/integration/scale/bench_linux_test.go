@@ -47,7 +47,7 @@ func BenchmarkScale(b *testing.B) {
 	}
 	pattern, err := regexp.Compile(*chosen)
 	must(b, err)
-	measured := slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return !pattern.MatchString(r.line) })
+	measured := slices.DeleteFunc(slices.Concat(rows, bulkRows), func(r row) bool { return !pattern.MatchString(r.line) })
 	if len(measured) == 0 {
 		b.Fatalf("no row matches %s; see rows_test.go", pattern)
 	}
@@ -96,6 +96,7 @@ func (g growth) String() string {
 // subject is a world whose node and commands are processes.
 type subject struct {
 	*world
+	records     size
 	pid         int
 	commandTime time.Duration // the processor time of all commands so far
 }
@@ -119,7 +120,7 @@ func startSubject(b *testing.B, provider *signintest.Provider, records size) *su
 		}
 		return nil
 	})
-	s := &subject{pid: node.Process.Pid}
+	s := &subject{records: records, pid: node.Process.Pid}
 	s.world = newWorld(b, "http://"+address, provider, records, func(environ, args []string) commandtest.Outcome {
 		var stdout, stderr strings.Builder
 		cmd := exec.Command(*programPath, args...)
@@ -142,6 +143,7 @@ func (s *subject) waitIdle(b *testing.B) {
 }
 
 func (s *subject) measure(b *testing.B, r row, into *samples) {
+	s.prepare(b, r)
 	command, node := s.commandTime, s.nodeTime(b)
 	into.kB = append(into.kB, s.run(b, r)/1000)
 	into.node = append(into.node, (s.nodeTime(b)-node).Seconds()*1000)

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -24,7 +25,7 @@ import (
 // world is a filled cluster of one node, with an operator who reaches it through a proxy that counts bytes.
 type world struct {
 	node, proxy string // URLs
-	dir         string // has the files for jeton apply
+	dir         string // has the files that rows name
 	jeton       runner
 	browser     *http.Client
 	bytes       atomic.Int64
@@ -83,7 +84,7 @@ func (w *world) run(t testing.TB, r row) float64 {
 func (w *world) command(t testing.TB, line string) string {
 	args := strings.Fields(line)
 	for i, arg := range args {
-		if filepath.Ext(arg) == ".yml" {
+		if slices.Contains([]string{".yml", ".csv", ".backup"}, filepath.Ext(arg)) {
 			args[i] = filepath.Join(w.dir, arg)
 		}
 	}
