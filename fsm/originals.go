@@ -33,7 +33,7 @@ func (s *State) keepOriginals(accounts ...string) {
 }
 
 // Originals yields the native secrets of the account that have no receipt yet, each as a token with only
-// an Account, a Name and a Hash. It reads all tokens of the account.
+// an Account, a Name and a Hash. It skips the tokens that have only an imported key.
 func (s *State) Originals(account string) iter.Seq[ServiceToken] {
 	return func(yield func(ServiceToken) bool) {
 		visit := func(t *ServiceToken, hash Sensitive) bool {
@@ -44,12 +44,18 @@ func (s *State) Originals(account string) iter.Seq[ServiceToken] {
 			_, kept := s.UsedJWT(original.originalReceipt())
 			return kept || yield(original)
 		}
-		for t := range s.ServiceTokens(account) {
-			if !visit(&t, t.Hash) || t.Previous != nil && !visit(&t, t.Previous.Hash) {
-				return
-			}
-		}
+		eachWithAmount(s.tokens, account+"/", func(packed PackedToken) bool {
+			t := packed.unpack()
+			return visit(&t, t.Hash) && (t.Previous == nil || visit(&t, t.Previous.Hash))
+		})
 	}
+}
+
+// mayHaveNativeSecret is false for a token whose only secret is an imported key.
+func (p PackedToken) mayHaveNativeSecret() bool {
+	f := fields(p.Fields)
+	_, _, hash := f.text(), f.text(), f.text() // the order of pack; most tokens need no more
+	return !strings.HasPrefix(hash, importedPrefix) || p.unpack().Previous != nil
 }
 
 func (t *ServiceToken) originalReceipt() string {
@@ -62,10 +68,14 @@ func (s *State) keepOriginal(t *ServiceToken) { s.keepReceipt(t.originalReceipt(
 // of those keys an account if they are from before BudgetLevel.
 func (s *State) keepAllOriginals() {
 	accounts := map[string]bool{}
+	// One pass over the receipts is much cheaper than a look-up for each key.
+	allCharged := each(s.usedJWTs, func(u *UsedJWT) bool { return u.Account != "" || strings.HasPrefix(u.Digest, "issuer:") })
 	for key := range walk(s.imported, "") {
 		name := key.tokenKey()
 		account := name[:strings.LastIndexByte(name, '/')]
-		accounts[account] = true
+		if accounts[account] = true; allCharged {
+			continue
+		}
 		if receipt, there := s.UsedJWT(receiptOf(KeySum([]byte(key.key())))); there && receipt.Account == "" {
 			s.keepUsed(*receipt, strings.Clone(account))
 		}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 )
@@ -49,4 +50,28 @@ func wantOriginals(t *testing.T, s *State) {
 	t.Helper()
 	want(t, "the token is remembered", slices.Contains(slices.Collect(s.SecretsAtImports(worker, "web")), "native"), true)
 	want(t, "the issuer is remembered", s.HadIssuer("https://ci.example"), true)
+}
+
+func TestOriginalsReadsOnlyTheLeavesWithNativeSecrets(t *testing.T) {
+	var s State
+	for _, account := range []string{"shop/a", "shop/api", "shop/api2"} {
+		for i := range 2000 {
+			token := ServiceToken{Account: account, Name: fmt.Sprintf("%04d", i), Hash: ImportedHash(KeySum{}, "id")}
+			switch i {
+			case 0, 1999:
+				token.Hash = "native"
+			case 700:
+				token.Previous = &PreviousSecret{Hash: "native"}
+			}
+			s.putServiceToken(&token)
+		}
+	}
+	var names []string
+	for original := range s.Originals("shop/api") {
+		names = append(names, original.Account+"/"+original.Name)
+	}
+	want(t, "originals", fmt.Sprint(names), "[shop/api/0000 shop/api/0700 shop/api/1999]")
+	read := 0
+	eachWithAmount(s.tokens, "shop/api/", func(PackedToken) bool { read++; return true })
+	want(t, "it reads at most three leaves", read <= 3*maxWidth, true)
 }

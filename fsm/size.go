@@ -27,11 +27,15 @@ const undercharge = 96
 const recordOverhead = 512
 
 // amountOf returns what a record adds to the sums of its tree. A record that has a charge adds nothing, because the
-// tallies count it.
+// tallies count it. The sums of the service tokens are no part of Size: they count the tokens that Originals reads.
 func amountOf[T keyed](record T) int64 {
 	switch r := any(record).(type) {
 	case tally:
 		return r.bytes
+	case PackedToken:
+		if r.mayHaveNativeSecret() {
+			return 1
+		}
 	case *User:
 		return int64(r.Size())
 	case *Role:

@@ -276,6 +276,20 @@ func walk[T keyed](t *tree[T], prefix string) iter.Seq[T] {
 	}
 }
 
+// eachWithAmount yields the records whose keys begin with prefix, but skips the subtrees whose sum is 0. It returns
+// false if yield did.
+func eachWithAmount[T keyed](t *tree[T], prefix string, yield func(T) bool) bool {
+	if sumOfAll(t) == 0 {
+		return true
+	}
+	for i := childIndex(t, prefix); i < len(t.children) && (t.keys[i] < prefix || strings.HasPrefix(t.keys[i], prefix)); i++ {
+		if !eachWithAmount(t.children[i], prefix, yield) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(t.records, func(record T) bool { return strings.HasPrefix(record.key(), prefix) && !yield(record) })
+}
+
 // each yields all records in key order, and returns false if yield did.
 func each[T keyed](t *tree[T], yield func(T) bool) bool { return t == nil || ascend(t, "", yield) }
 
