@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"log/slog"
+	"slices"
 	"strings"
 )
 
@@ -66,33 +67,37 @@ func (s *State) ImportedKeys() int { return s.imported.Len() }
 // importedKey is an entry of the index: a KeySum, then the key of its token.
 type importedKey string
 
+func importedKeyOf(sum KeySum, t *ServiceToken) importedKey {
+	return importedKey(string(sum[:]) + tokenKey(t.Account, t.Name))
+}
+
 func (k importedKey) key() string      { return string(k[:sha256.Size]) }
 func (k importedKey) tokenKey() string { return string(k[sha256.Size:]) }
 
 // indexImported adds the token to the index if it has an imported key.
 func (s *State) indexImported(t *ServiceToken) {
 	if sum, ok := t.ImportedSum(); ok {
-		s.imported = putIn(s.draft, s.imported, importedKey(string(sum[:])+tokenKey(t.Account, t.Name)))
+		s.imported = putIn(s.draft, s.imported, importedKeyOf(sum, t))
 	}
 }
 
 func (s *State) unindexImported(t *ServiceToken) {
 	if sum, ok := t.ImportedSum(); ok {
-		s.imported = remove(s.imported, string(sum[:]))
+		s.imported = removeIn(s.draft, s.imported, string(sum[:]))
 	}
 }
 
 // reindexImported builds the index from the tokens, and reports whether no two have the same key.
 func (s *State) reindexImported() bool {
-	s.imported = nil
-	keys := 0
+	var keys []importedKey
 	for t := range s.AllServiceTokens() {
-		if _, ok := t.ImportedSum(); ok {
-			s.indexImported(&t)
-			keys++
+		if sum, ok := t.ImportedSum(); ok {
+			keys = append(keys, importedKeyOf(sum, &t))
 		}
 	}
-	return keys == s.imported.Len()
+	slices.Sort(keys)
+	s.imported = treeOf(keys)
+	return len(keys) == s.imported.Len()
 }
 
 // ImportServiceTokens adds tokens with imported keys, all or none. It skips those that were

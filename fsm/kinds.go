@@ -82,7 +82,7 @@ func kindOf[T comparableKeyed](name string, count func(*Counts) *int, records fu
 		count: count,
 		size:  func(s *State) int { return (*records(s)).Len() },
 		is:    func(r *Restorable) bool { return *field(r) != none },
-		put:   func(s *State, r *Restorable) { *records(s) = put(*records(s), *field(r)) },
+		put:   func(s *State, r *Restorable) { *records(s) = putIn(s.draft, *records(s), *field(r)) },
 		each: func(s *State, yield func(Restorable) bool) bool {
 			var r Restorable
 			return each(*records(s), func(record T) bool {

@@ -319,7 +319,7 @@ func (m merge[T]) kindName(record T) string {
 // tree.
 func merged[T comparableKeyed](r *report, present, backup *tree[T], m merge[T]) *tree[T] {
 	var none T
-	after := present
+	after, d := present, new(draft)
 	for was := range walk(backup, "") {
 		now, there := get(present, was.key())
 		var record T
@@ -334,9 +334,9 @@ func merged[T comparableKeyed](r *report, present, backup *tree[T], m merge[T]) 
 		}
 		switch {
 		case record == none:
-			after = remove(after, was.key())
+			after = removeIn(d, after, was.key())
 		case record != now:
-			after = put(after, record)
+			after = putIn(d, after, record)
 		}
 	}
 	for now := range walk(present, "") {
@@ -344,15 +344,16 @@ func merged[T comparableKeyed](r *report, present, backup *tree[T], m merge[T]) 
 			continue
 		}
 		r.add(m.kindName(now), Dropped, m.name(now))
-		after = remove(after, now.key())
+		after = removeIn(d, after, now.key())
 	}
 	return after
 }
 
 // ownersOf returns the index of the tokens by owner.
 func ownersOf(tokens *tree[*OAuthToken]) (byOwner *tree[ownedToken]) {
+	d := new(draft)
 	for t := range walk(tokens, "") {
-		byOwner = put(byOwner, owned(t))
+		byOwner = putIn(d, byOwner, owned(t))
 	}
 	return byOwner
 }

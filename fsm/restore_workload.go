@@ -25,9 +25,10 @@ func (p *planner) workloads(after *State) {
 		gone: func(t *Trust) (*Trust, string) { return withIssuer(goneCredential(p, t, 0)) },
 	}))
 	// No restore makes a used JWT usable again.
+	d := new(draft)
 	for used := range p.backup.UsedJWTs() {
 		if _, there := after.UsedJWT(used.Digest); !there {
-			after.usedJWTs = put(after.usedJWTs, used)
+			after.usedJWTs = putIn(d, after.usedJWTs, used)
 		}
 	}
 }
