@@ -123,22 +123,19 @@ func (s *scanner) serviceToken() (t ServiceToken) {
 	return t
 }
 
-// scanLine reads a line of a snapshot that has a service token or an outcome.
+// scanLine reads a line of a snapshot that has a service token, a used JWT or an outcome.
 func scanLine(text string) (l line, ok bool) {
 	s := scanner{text: text}
-	if s.skip(`{"service_token":`) {
-		t := s.serviceToken()
-		l.ServiceToken = &t
-	} else {
-		s.expect(`{"outcome":{"id":"`)
-		l.Outcome = &Outcome{ID: s.string()}
-		s.expect(`,"index":`)
-		l.Outcome.Index = uint64(s.number())
-		s.expect(`,"code":"`)
-		l.Outcome.Code = Code(s.string())
-		s.expect(`}`)
+	if !s.skip(`{"outcome":{"id":"`) {
+		l.Restorable, ok = ScanRestorable(text)
+		return l, ok
 	}
-	s.expect("}\n")
+	l.Outcome = &Outcome{ID: s.string()}
+	s.expect(`,"index":`)
+	l.Outcome.Index = uint64(s.number())
+	s.expect(`,"code":"`)
+	l.Outcome.Code = Code(s.string())
+	s.expect("}}\n")
 	return l, !s.failed && s.text == ""
 }
 

@@ -91,8 +91,9 @@ func (s *snapshot) writeLines(out *lineWriter) (int64, error) {
 	writeAll(out, state.members, func(r *Member) line { return line{Member: r} })
 	writeAll(out, state.removed, func(r *memberID) line { return line{Removed: r} })
 	writeAll(out, state.joinTokens, func(r *JoinToken) line { return line{JoinToken: r} })
-	for t := range state.AllServiceTokens() {
-		out.serviceToken(&t)
+	var token ServiceToken // reused, so that a million tokens leave no garbage
+	for token = range state.AllServiceTokens() {
+		out.restorable("", Restorable{ServiceToken: &token}, "\n")
 	}
 	out.records(state, rightsKinds...)
 	out.line(line{Restorable: Restorable{OAuthSince: state.oauthSince}})
@@ -121,7 +122,7 @@ func (s *snapshot) writeLines(out *lineWriter) (int64, error) {
 	if state.stage != nil {
 		out.line(line{Stage: &state.stage.stageMeta})
 		for r := range state.stage.records.Restorables {
-			out.line(line{Staged: &r})
+			out.restorable(`{"staged":`, r, "}\n")
 		}
 	}
 	for i := range s.outcomes {
@@ -160,8 +161,8 @@ func (w *lineWriter) bytes(b []byte) {
 	w.n, w.err = w.n+int64(n), err
 }
 
-// line writes a line, or a Restorable, which has the same form. It skips an empty line.
-func (w *lineWriter) line(record any) {
+// line skips an empty line.
+func (w *lineWriter) line(record line) {
 	if record == (line{}) {
 		return
 	}
@@ -175,28 +176,20 @@ func (w *lineWriter) line(record any) {
 func (w *lineWriter) records(s *State, of ...kind) {
 	for _, k := range of {
 		k.each(s, func(r Restorable) bool {
-			if r.OAuthToken == nil || !w.fast(appendOAuthToken(append(w.short[:0], `{"oauth_token":`...), r.OAuthToken)) {
-				w.line(r)
-			}
+			w.restorable("", r, "\n")
 			return w.err == nil
 		})
 	}
 }
 
-func (w *lineWriter) serviceToken(t *ServiceToken) {
-	if !w.fast(appendServiceToken(append(w.short[:0], `{"service_token":`...), t)) {
-		w.line(Restorable{ServiceToken: new(*t)}) // a copy, so that t need not be allocated
+// restorable writes a line that has the record between two strings.
+func (w *lineWriter) restorable(before string, r Restorable, after string) {
+	data, err := r.AppendJSON(append(w.short[:0], before...))
+	if err != nil && w.err == nil {
+		w.err = fmt.Errorf("snapshot: %w", err)
 	}
-}
-
-// fast completes and writes a line of fast.go, unless that has declined the record.
-func (w *lineWriter) fast(data []byte) (written bool) {
-	if data == nil {
-		return false
-	}
-	w.short = append(data, "}\n"...)
+	w.short = append(data, after...)
 	w.bytes(w.short)
-	return true
 }
 
 func (w *lineWriter) finish() (int64, error) {

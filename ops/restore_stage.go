@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"io"
 	"time"
@@ -30,6 +29,7 @@ type staging struct {
 // stageAll stages the whole backup, in entries that are small enough not to delay others.
 func (st *staging) stageAll(ctx context.Context, in *backup.Reader) error {
 	var c chunk
+	var text []byte
 	for {
 		record, err := in.Next()
 		if errors.Is(err, io.EOF) {
@@ -41,15 +41,14 @@ func (st *staging) stageAll(ctx context.Context, in *backup.Reader) error {
 		if st.returnsAll && record.User != nil && record.User.Name == st.commit.Reserved {
 			record.User.Password = "" // so it keeps its present password, at every feature level
 		}
-		text, err := json.Marshal(record)
-		if err != nil {
+		if text, err = record.AppendJSON(text[:0]); err != nil {
 			return err
 		}
 		if !c.takes(len(text), st.upload.read) {
 			if err := st.stage(ctx, c); err != nil {
 				return err
 			}
-			c = chunk{start: st.upload.read}
+			c = chunk{start: st.upload.read, text: c.text[:0], list: make([]fsm.Restorable, 0, len(c.list))}
 		}
 		c.add(record, text)
 	}

@@ -141,7 +141,7 @@ func (b Backup) WriteTo(w io.Writer) (int64, error) {
 		out.json(setting)
 	}
 	for r := range b.State.Restorables {
-		if out.json(r); out.err != nil {
+		if out.record(r); out.err != nil {
 			break
 		}
 	}
@@ -152,6 +152,7 @@ func (b Backup) WriteTo(w io.Writer) (int64, error) {
 type writer struct {
 	buf    *bufio.Writer
 	digest hash.Hash
+	short  []byte // reused
 	n      int64
 	err    error
 }
@@ -167,15 +168,20 @@ func (w *writer) text(b []byte) {
 
 func (w *writer) line(l line) { w.json(l) }
 
-func (w *writer) json(v any) {
-	data, err := json.Marshal(v)
+func (w *writer) json(v any) { w.encoded(json.Marshal(v)) }
+
+func (w *writer) record(r fsm.Restorable) { w.encoded(r.AppendJSON(w.short[:0])) }
+
+// encoded writes a line, and keeps its buffer for the next record.
+func (w *writer) encoded(data []byte, err error) {
 	if err != nil && w.err == nil {
 		w.err = fmt.Errorf("backup: %w", err)
 	}
 	if len(data) > maxLine && w.err == nil {
 		w.err = fmt.Errorf("a record of %d bytes could not be restored: the limit is %d; shorten its metadata", len(data), maxLine)
 	}
-	w.text(append(data, '\n'))
+	w.short = append(data, '\n')
+	w.text(w.short)
 }
 
 func (w *writer) finish() (int64, error) {

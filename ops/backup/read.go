@@ -21,8 +21,9 @@ import (
 type Reader struct {
 	in     *bufio.Reader
 	digest hash.Hash
-	size   int64 // bytes so far
-	err    error // sticky
+	text   []byte // the current line
+	size   int64  // bytes so far
+	err    error  // sticky
 
 	meta          Meta
 	ca            CA
@@ -171,6 +172,10 @@ func (r *Reader) next() (*line, error) {
 	if err != nil {
 		return nil, err
 	}
+	if record, ok := fsm.ScanRestorable(string(raw)); ok {
+		r.digest.Write(raw)
+		return &line{Restorable: record}, nil
+	}
 	var l line
 	if err := decodeKnown(raw, &l); err != nil {
 		return nil, err
@@ -202,17 +207,18 @@ func (l line) one() bool {
 	return n == 1
 }
 
+// readLine returns a line that is valid until the next call.
 func (r *Reader) readLine() ([]byte, error) {
-	var whole []byte
+	r.text = r.text[:0]
 	for {
 		part, err := r.in.ReadSlice('\n')
-		if whole = append(whole, part...); len(whole) > maxLine+1 {
+		if r.text = append(r.text, part...); len(r.text) > maxLine+1 {
 			return nil, damaged("a line is longer than %d bytes", maxLine)
 		}
 		switch {
 		case err == nil:
-			r.size += int64(len(whole))
-			return whole, CheckSize(r.size)
+			r.size += int64(len(r.text))
+			return r.text, CheckSize(r.size)
 		case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
 			return nil, errCutShort
 		case !errors.Is(err, bufio.ErrBufferFull):
