@@ -39,6 +39,7 @@ type RestoreOptions struct {
 	BringBack  bool   // also restore what was revoked, rotated or disabled since the backup
 	DryRun     bool   // only say what would happen
 	Confirmed  bool   // the restore may delete and overwrite what the cluster has
+	Size       int64  // of the backup in bytes, if known exactly; without it, the node copies a large backup to its disk first
 }
 
 // RestoreBackup replaces the cluster's records with those of a backup, which it sends as it reads it.
@@ -52,6 +53,7 @@ func (c *Client) RestoreBackup(ctx context.Context, backup io.Reader, o RestoreO
 	} else if passphrase != "" {
 		_ = json.NewEncoder(&line).Encode(map[string]string{"passphrase": passphrase})
 	}
+	lineSize := int64(line.Len())
 	query := nonEmpty(map[string]string{"id": o.ID})
 	if o.BringBack {
 		query.Set("bring_back", "true")
@@ -61,6 +63,9 @@ func (c *Client) RestoreBackup(ctx context.Context, backup io.Reader, o RestoreO
 	}
 	report, err := fetch[Restore](ctx, c, http.MethodPost, withQuery(backupPath+"/_restore", query), nil, func(req *http.Request) {
 		req.Body, req.GetBody = io.NopCloser(io.MultiReader(&line, backup)), nil
+		if o.Size > 0 {
+			req.ContentLength = lineSize + o.Size
+		}
 		req.Header.Set("Content-Type", "application/x-ndjson")
 		if o.Confirmed {
 			req.Header.Set("X-Jeton-Confirm", "true")

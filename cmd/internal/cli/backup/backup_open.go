@@ -15,6 +15,7 @@ type input struct {
 	*bufio.Reader
 	file      io.ReadCloser
 	encrypted bool
+	size      int64 // of the plain text; 0 unless openChecked has read it
 }
 
 func (in input) Close() error { return in.file.Close() }
@@ -45,7 +46,7 @@ func plainText(p *cli.Program, f io.ReadCloser, flag *passphraseFlag) (input, er
 		return input{}, err
 	}
 	if !backup.IsEncrypted(raw) {
-		return input{raw, f, false}, nil
+		return input{Reader: raw, file: f}, nil
 	}
 	if flag.passphraseFile == "" {
 		return input{}, errors.New("the backup is encrypted: give its passphrase with --passphrase-file")
@@ -62,7 +63,7 @@ func plainText(p *cli.Program, f io.ReadCloser, flag *passphraseFlag) (input, er
 	if _, err := text.Peek(headSize); err != nil && !errors.Is(err, io.EOF) {
 		return input{}, err
 	}
-	return input{text, f, true}, nil
+	return input{Reader: text, file: f, encrypted: true}, nil
 }
 
 // openChecked is openInput for a command that must not begin with a damaged backup. It cannot check a pipe.
@@ -75,13 +76,16 @@ func openChecked(p *cli.Program, path string, flag *passphraseFlag) (input, erro
 		return in, nil
 	}
 	defer in.Close()
-	if _, _, err := backup.Verify(in); err != nil { // it leaves the records to the node, whose release may be newer
+	_, size, err := backup.Verify(in) // it leaves the records to the node, whose release may be newer
+	if err != nil {
 		return input{}, fmt.Errorf("%s: %w", path, err)
 	}
-	return openInput(p, path, flag)
+	checked, err := openInput(p, path, flag)
+	checked.size = size
+	return checked, err
 }
 
-// restoreBody opens the backup, and puts the passphrase of its CA's key into r. A regular file can be opened again.
+// restoreBody opens the backup, and puts its size and the passphrase of its CA's key into r. A regular file can be opened again.
 func restoreBody(p *cli.Program, path string, r *restoreFlags) (io.ReadCloser, error) {
 	in, err := openChecked(p, path, &r.passphraseFlag)
 	if err != nil {
@@ -93,6 +97,9 @@ func restoreBody(p *cli.Program, path string, r *restoreFlags) (io.ReadCloser, e
 		if r.Passphrase, err = restorePassphrase(p, r.passphraseFile, in.Reader); err != nil {
 			return nil, errors.Join(err, in.Close())
 		}
+	}
+	if r.Size = in.size; cli.IsTerminal(p.Stderr) {
+		return &progress{ReadCloser: upload{in}, size: in.size, terminal: p.Stderr}, nil
 	}
 	return upload{in}, nil
 }
