@@ -39,6 +39,10 @@ type scan struct {
 	badIndex uint64 // the highest entry that is damaged or missing; 0 if there is none
 	badEntry error  // what is wrong with that entry
 	broken   error  // what is wrong with the log's file as a whole, or with the term or the vote
+
+	unmoved    []*raft.Log // the entries that only the journal has
+	badJournal error       // damage that may have cost entries
+	badCopy    error       // damage to a batch of the journal whose entries bbolt has too
 }
 
 // lossOf returns the problem of a file whose data is gone. It returns nil for an error that says nothing about
@@ -85,8 +89,11 @@ func (s *scan) readSnapshots(pace io.Writer) error {
 
 // readLog reads the entries, the term and the vote. It copies the entries to pace. Damage is not an error.
 func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
+	var pages io.ReaderAt = file
 	if s.uncached {
 		dropFromCache(file)
+	} else {
+		pages = withReadAhead(file)
 	}
 	meta, metaErr := readBoltMeta(file)
 	info, err := file.Stat() // afterwards, because the file of a running node grows
@@ -94,8 +101,8 @@ func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
 		return err
 	}
 	s.values, s.size = map[string][]byte{}, meta.Size()
-	treeErr := walkBolt(file, info.Size(), meta, map[string]boltVisit{
-		"conf": func(key, stored []byte) bool {
+	treeErr := walkBolt(pages, info.Size(), meta, map[string]boltVisit{
+		confBucket: func(key, stored []byte) bool {
 			value, problem := checkValue(key, stored, s.required)
 			s.values[string(key)], s.broken = value, cmp.Or(s.broken, problem)
 			return true
@@ -118,13 +125,56 @@ func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
 	return err
 }
 
-// keepEntriesOf passes the intact entries of a further tree to keep, and ignores that tree's damage.
+// keepEntriesOf passes the intact entries of a further tree to keep, and ignores that tree's damage. It also takes
+// the journal's lap from that tree, if the scan has none.
 func (s *scan) keepEntriesOf(file *os.File, size int64, tree boltMeta) {
 	scratch := *s
-	_ = walkBolt(file, size, tree, map[string]boltVisit{logsBucket: func(key, value []byte) bool {
-		scratch.readEntry(key, value)
-		return true
-	}})
+	_ = walkBolt(file, size, tree, map[string]boltVisit{
+		confBucket: func(key, stored []byte) bool {
+			if string(key) == lapKey && s.values[lapKey] == nil {
+				s.values[lapKey], _ = checkValue(key, stored, true) // nil if it is damaged
+			}
+			return true
+		},
+		logsBucket: func(key, value []byte) bool {
+			scratch.readEntry(key, value)
+			return true
+		},
+	})
+}
+
+// readJournal continues the log with the entries of the lap that counts. It follows readLog.
+func (s *scan) readJournal() error {
+	counting := lap(numberOf(s.values[lapKey]))
+	if counting == noLap {
+		return nil
+	}
+	file, err := os.Open(filepath.Join(s.dir, journalName))
+	if err != nil {
+		if s.badJournal = lossOf(err); s.badJournal != nil {
+			return nil
+		}
+		return err
+	}
+	defer file.Close()
+	found, err := readLapFrom(file, counting)
+	if err != nil {
+		return err
+	}
+	s.badCopy, s.badJournal = found.skipped, found.lost
+	for _, entry := range found.entries {
+		switch {
+		case entry.Index <= s.last: // it has moved into bbolt
+			continue
+		case entry.Index > s.last+1 && found.skipped != nil:
+			s.badJournal = found.skipped
+		case entry.Index > s.last+1:
+			s.broken = cmp.Or(s.broken, fmt.Errorf("it ends at entry %d, but the journal continues with entry %d", s.last, entry.Index))
+		}
+		s.last, s.unmoved = entry.Index, append(s.unmoved, entry)
+		s.noteIntact(entry)
+	}
+	return nil
 }
 
 // readEntry gets the entries in descending order.
@@ -138,10 +188,16 @@ func (s *scan) readEntry(key, value []byte) {
 		s.noteBad(s.first-1, errMissing)
 	}
 	s.first, s.last = index, max(s.last, index)
-	entry, err := decodeEntry(index, value, s.required)
-	switch {
-	case err != nil:
+	if entry, err := decodeEntry(index, value, s.required); err != nil {
 		s.noteBad(index, err)
+	} else {
+		s.noteIntact(entry)
+	}
+}
+
+// noteIntact takes an entry whose checksum is right.
+func (s *scan) noteIntact(entry *raft.Log) {
+	switch index := entry.Index; {
 	case index == s.end.Index && entry.Term < s.end.Term && index > s.covered():
 		s.noteBad(index, errors.New("an entry of an earlier term has taken its place"))
 	case s.keep != nil:
@@ -153,6 +209,14 @@ func (s *scan) noteBad(index uint64, problem error) {
 	if index > s.badIndex {
 		s.badIndex, s.badEntry = index, entryError(index, problem)
 	}
+}
+
+// lastUnmoved returns the last index in the journal, which may follow a damaged batch, or 0.
+func (s *scan) lastUnmoved() uint64 {
+	if len(s.unmoved) == 0 {
+		return 0
+	}
+	return s.last
 }
 
 // covered returns the last index of the intact snapshot, or 0.
@@ -178,6 +242,8 @@ func (s *scan) loss() *integrity.Damage {
 	switch {
 	case s.broken != nil:
 		return s.inLog(s.broken)
+	case s.badJournal != nil:
+		return s.inJournal(s.badJournal)
 	case s.unlisted:
 		return integrity.Damaged(filepath.Join(s.dir, snapshotsDir), integrity.ErrUnreadable)
 	case s.inUse > covered:
@@ -196,6 +262,10 @@ func (s *scan) loss() *integrity.Damage {
 
 func (s *scan) inLog(problem error) *integrity.Damage {
 	return integrity.Damaged(filepath.Join(s.dir, logFile), problem)
+}
+
+func (s *scan) inJournal(problem error) *integrity.Damage {
+	return integrity.Damaged(filepath.Join(s.dir, journalName), problem)
 }
 
 func (s *scan) lostSnapshot(index uint64) *integrity.Damage {
@@ -218,6 +288,9 @@ func (s *scan) flaw() *integrity.Damage {
 	// Without checksums, a gap before a snapshot's end may be one that an earlier release has left.
 	if s.badEntry != nil && (s.required || !errors.Is(s.badEntry, errMissing)) {
 		return s.inLog(s.badEntry)
+	}
+	if s.badCopy != nil {
+		return s.inJournal(s.badCopy)
 	}
 	return s.damagedSnapshot()
 }

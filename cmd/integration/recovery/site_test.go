@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,6 +24,7 @@ type site struct {
 	t             *testing.T
 	log           *testkit.Log // of all nodes
 	kept, revoked nodetest.Option
+	crashes       bool // whether a sweep damages the files that a crash leaves
 }
 
 // The names of the two tokens. A test finds them in the files.
@@ -76,6 +78,9 @@ func (s *site) awaitSnapshots() {
 // flipRevocation changes the token's name in the entry that deletes it.
 func (s *site) flipRevocation(n *nodetest.Node) {
 	s.t.Helper()
+	if slices.Contains(s.Running(), n) {
+		s.extendLog(n)
+	}
 	story.FlipIn(s.t, story.LogFile(n), `"name":"`+revokedName)
 }
 
