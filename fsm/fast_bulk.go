@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"strconv"
 	"strings"
 	"unique"
@@ -78,7 +79,11 @@ func encodeStage(p Proposal, c StageRestore) ([]byte, error) {
 	records := c.Records
 	c.Records, p.Command = []Restorable{}, &c
 	head, err := encodeJSON(p)
-	data := append(make([]byte, 0, len(head)+len(records)*usualRecord), bytes.TrimSuffix(head, []byte(end))...)
+	head, isLast := bytes.CutSuffix(head, []byte(end))
+	if err == nil && (!isLast || !bytes.HasSuffix(head, []byte(`"records":[`))) {
+		err = errors.New("log entry: the records of a restore are not its last field")
+	}
+	data := append(make([]byte, 0, len(head)+len(records)*usualRecord), head...)
 	for i := 0; i < len(records) && err == nil; i++ {
 		data, err = records[i].AppendJSON(data)
 		data = append(data, ',')

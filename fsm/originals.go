@@ -73,7 +73,8 @@ func (s *State) keepAllOriginals() {
 	for key := range walk(s.imported, "") {
 		name := key.tokenKey()
 		account := name[:strings.LastIndexByte(name, '/')]
-		if accounts[account] = true; allCharged {
+		accounts[account] = true
+		if allCharged {
 			continue
 		}
 		if receipt, there := s.UsedJWT(receiptOf(KeySum([]byte(key.key())))); there && receipt.Account == "" {

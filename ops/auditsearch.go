@@ -93,7 +93,8 @@ func (r AuditResult) Complete() bool {
 }
 
 // ownRecords is the context key of a *[]audit.Record that receives the events of the node that has begun a search.
-// Encoding them as a response and parsing them again would take longer than the search.
+// Encoding them as a response and parsing them again would take longer than the search. Peers.Ask calls the local
+// handler with the caller's context, and returns only after that handler, so the pointer needs no lock.
 type ownRecords struct{ s *Service }
 
 // searchLocalAudit answers topicAudit.

@@ -169,10 +169,7 @@ func (l *checkedLog) countingLap() lap {
 // setLap moves the journal's entries into bbolt, and then makes another lap count. Two transactions are safe,
 // because a start skips the entries that bbolt has.
 func (l *checkedLog) setLap(next lap) error {
-	if l.countingLap() == next {
-		return nil
-	}
-	if err := l.moveIntoBolt(nil); err != nil {
+	if err := l.moveIntoBolt(nil); err != nil || l.countingLap() == next {
 		return err
 	}
 	return l.recordLap(next)
@@ -194,13 +191,8 @@ func (l *checkedLog) endLapBefore(from, to uint64) error {
 	switch {
 	case to < inBolt:
 		return nil
-	case replaced && to >= held.last:
-		if err := l.recordLap(noLap); err != nil {
-			return err
-		}
-		l.bounds.Store(&bounds{held.first, inBolt})
-		l.unmovedEntries.Store(new([]*raft.Log))
-		return nil
+	case replaced && to >= held.last: // the entries stay in memory, in case the deletion fails
+		return l.recordLap(noLap)
 	case replaced && held.first < inBolt: // the journal's entries can then take those pages
 		if err := l.deleteFromBolt(from, inBolt-1); err != nil {
 			return err
@@ -279,10 +271,10 @@ func (l *checkedLog) removeJournal() {
 
 // replayJournal moves the entries that a crash has left in the journal into bbolt. If the disk is too full for that,
 // they stay, and the store watches their file. The caller need not hold l.mu, because the store is not open yet.
-func (l *checkedLog) replayJournal() (err error) {
+func (l *checkedLog) replayJournal(end int) (err error) {
 	if err := l.setLap(noLap); err == nil || l.unfinished || integrity.IsDamage(err) {
 		return err
 	}
-	l.journal, err = reopenJournal(l.journalPath(), l.countingLap())
+	l.journal, err = reopenJournal(l.journalPath(), l.countingLap(), end)
 	return err
 }

@@ -33,14 +33,18 @@ type journalFile struct {
 
 // reopenJournal opens the file that a crash has left. It syncs the file, because a killed process may have written a
 // batch without syncing it.
-func reopenJournal(path string, l lap) (*journalFile, error) {
+func reopenJournal(path string, l lap, end int) (*journalFile, error) {
 	file, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
 	}
-	j := &journalFile{file: file, lap: l, spent: true}
+	j := &journalFile{file: file, lap: l, end: end, spent: true}
 	if j.opened, err = file.Stat(); err == nil {
 		err = machine.Sync(file)
+	}
+	if err == nil && end > 0 {
+		j.latest, j.latestAt = make([]byte, sectorSize), end-sectorSize
+		_, err = file.ReadAt(j.latest, int64(j.latestAt))
 	}
 	if err != nil {
 		return nil, errors.Join(err, file.Close())

@@ -125,6 +125,37 @@ func TestAJournalThatIsDeletedFromAFullDiskMakesRoomForItsEntries(t *testing.T) 
 	})
 }
 
+func TestAJournalThatStaysOnAFullDiskIsWatched(t *testing.T) {
+	onFullDisk(t, crashWithLargeJournal, func(t *testing.T, dir string, free func()) {
+		s := openJournaled(t, dir)
+		free()
+		must(t, os.WriteFile(s.path(), sealBatch(noLap, 0, nil, journalSize), 0o600))
+		must(t, s.SetOwner("self"))
+		wantLast(t, s.crash(), 10)
+	})
+}
+
+func TestADeletionThatFailsAfterItHasEndedTheLapLeavesTheLogWhole(t *testing.T) {
+	t.Parallel()
+	s := withJournal(t, 5)
+	takeSnapshot(t, s.Snapshots, 5, 1)
+	var syncs atomic.Int32 // ending the lap takes two
+	disktest.InterceptCall(t, s.dir, func(call disktest.Call) unix.Errno {
+		if filepath.Base(call.Path) != logFile {
+			return 0
+		}
+		if isSync(call) {
+			syncs.Add(1)
+		} else if syncs.Load() >= 2 {
+			return unix.ENOSPC
+		}
+		return 0
+	}, func() { testkit.WantError(t, s.Log.DeleteRange(1, 5), "no space") })
+
+	appendEach(t, s.Store, 6, 6)
+	wantLast(t, s.crash(), 6)
+}
+
 // The crash has come between a leader's snapshot and the removal of the entries that it replaces.
 func TestAStartOnAFullDiskDropsAJournalThatASnapshotReplaces(t *testing.T) {
 	onFullDisk(t, func(t *testing.T) string {

@@ -167,7 +167,7 @@ func (l *checkedLog) DeleteRange(from, to uint64) error {
 	return l.deleteFromBolt(from, to)
 }
 
-// deleteFromBolt deletes entries, none of which may be only in the journal. The caller holds l.mu.
+// deleteFromBolt deletes entries that no start would take from the journal. The caller holds l.mu.
 func (l *checkedLog) deleteFromBolt(from, to uint64) error {
 	next := *l.bounds.Load()
 	if to >= next.last && l.broken.Load() == nil {
@@ -181,6 +181,7 @@ func (l *checkedLog) deleteFromBolt(from, to uint64) error {
 	switch {
 	case from <= next.first && to >= next.last:
 		next = bounds{}
+		defer l.unmovedEntries.Store(new([]*raft.Log))
 	case from <= next.first:
 		return l.readFirst(max(next.first, to+1))
 	case to >= next.last:

@@ -41,6 +41,7 @@ type scan struct {
 	broken   error  // what is wrong with the log's file as a whole, or with the term or the vote
 
 	unmoved    []*raft.Log // the entries that only the journal has
+	lapEnd     int         // the offset after their last batch
 	badJournal error       // damage that may have cost entries
 	badCopy    error       // damage to a batch of the journal whose entries bbolt has too
 }
@@ -161,7 +162,7 @@ func (s *scan) readJournal() error {
 	if err != nil {
 		return err
 	}
-	s.badCopy, s.badJournal = found.skipped, found.lost
+	s.lapEnd, s.badCopy, s.badJournal = found.end, found.skipped, found.lost
 	for _, entry := range found.entries {
 		switch {
 		case entry.Index <= s.last: // it has moved into bbolt

@@ -1,6 +1,8 @@
 package calls
 
 import (
+	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -8,21 +10,25 @@ import (
 	"jeton/model/service"
 )
 
-// maxIndexed limits the bytes of services that a RuleIndex reads, so that one team's rules cannot make the dry runs of
-// all others large. Further services are candidates for every account.
-const maxIndexed = 4 << 20
+// These limit the bytes and the strings of the services that a RuleIndex reads, so that one team's rules cannot make
+// the dry runs of all others large. Further services are candidates for every account.
+const maxIndexedBytes, maxIndexedStrings = 4 << 20, 100_000
 
 // RuleIndex finds the services whose rules may name an account, so that a plan does not read all services for each
 // account that it changes. The zero value is ready to use.
 type RuleIndex struct {
-	version  fsm.RecordsVersion
-	size     int                    // of the services that were read
-	services map[string][]string    // by the indexKey of each string in any version of their records
-	current  map[string]*fsm.Record // by name, because a search in the state costs much more
+	first          string // the first account, for which reading all services is cheaper than indexing them
+	version        fsm.RecordsVersion
+	bytes, strings int                    // of the services that were read
+	services       map[string][]string    // by the indexKey of each string in any version of their records
+	current        map[string]*fsm.Record // by name, because a search in the state costs much more
 }
 
 // Candidates returns the services of the state that may name the caller or one of its roles, in the order of their names.
 func (x *RuleIndex) Candidates(state *fsm.State, who service.Caller) (records []*fsm.Record) {
+	if x.first = cmp.Or(x.first, who.Account); x.first == who.Account {
+		return slices.Collect(state.Records(fsm.ServiceKind))
+	}
 	x.update(state)
 	names := slices.Clone(x.services[who.Account])
 	for i := range len(who.Account) + 1 {
@@ -54,8 +60,9 @@ func (x *RuleIndex) update(state *fsm.State) {
 	for _, record := range slices.DeleteFunc(added, isOtherKind) {
 		x.current[record.Name] = record
 		text := "*"
-		if x.size += len(record.Fields.JSON); x.size <= maxIndexed {
-			text = string(record.Fields.JSON)
+		size, count := x.bytes+len(record.Fields.JSON), x.strings+bytes.Count(record.Fields.JSON, []byte(`"`))
+		if size <= maxIndexedBytes && count <= maxIndexedStrings {
+			text, x.bytes, x.strings = string(record.Fields.JSON), size, count
 		}
 		for part := range strings.SplitSeq(text, `"`) {
 			key := indexKey(part)

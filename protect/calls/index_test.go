@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -30,13 +31,32 @@ func TestTheIndexFindsEveryServiceThatNamesTheCaller(t *testing.T) {
 	put("d/quote", `"roles":["a\"b"]`)
 	put("e/star", `"roles":["\u003cc*d\u003e"]`)
 	put("f/other", `"accounts":["shop/web2","bank/*"],"paths":["/*"]`)
+	if all := index.Candidates(s.Current(), service.Caller{Account: "bank/first"}); len(all) != 6 || index.services != nil {
+		t.Errorf("the first account has %d candidates, or has built the index", len(all))
+	}
 	expect("a/name", "b/any", "c/whole", "d/quote", "e/star")
 
 	put("f/other", `"accounts":["sh*/w*"]`)
 	s.do(&fsm.DeleteRecord{Kind: fsm.ServiceKind, Name: "a/name"})
 	expect("b/any", "c/whole", "d/quote", "e/star", "f/other")
 
-	index.size = maxIndexed
+	index.bytes = maxIndexedBytes
 	put("g/unread", `"accounts":["bank/web"]`)
 	expect("b/any", "c/whole", "d/quote", "e/star", "f/other", "g/unread")
+}
+
+func TestManyShortStringsCannotMakeTheIndexLarge(t *testing.T) {
+	const services, roles = 40, 4000
+	s, index := newState(t), RuleIndex{first: "bank/first"}
+	for i := range services {
+		text := []byte(`{"allow":{"rule":{"roles":["x"`)
+		for j := range roles {
+			text = fmt.Appendf(text, `,"%x"`, i*roles+j)
+		}
+		s.do(&fsm.PutRecord{Record: fsm.Record{Kind: fsm.ServiceKind, Name: fmt.Sprint("shop/", i), Fields: fsm.Fields{Level: 4, JSON: append(text, "]}}}"...)}}})
+	}
+	candidates := index.Candidates(s.Current(), service.Caller{Account: "bank/web", Roles: []string{"x"}})
+	if len(candidates) != services || len(index.services) > maxIndexedStrings/2 {
+		t.Errorf("%d services are candidates, and the index has %d keys", len(candidates), len(index.services))
+	}
 }

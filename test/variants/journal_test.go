@@ -61,7 +61,7 @@ var journalVariants = []journalVariant{
 	{"a start takes entries that have moved into bbolt", "TestAJournalDoesNotUndoALaterWriteToBolt",
 		change{inScan, "case entry.Index <= s.last:", "case false:"}},
 	{"a lap ends before its entries have moved", "TestAFullJournalMovesIntoBoltAndBeginsAgain",
-		change{inJournal, "if err := l.moveIntoBolt(nil); err != nil {", "if err := error(nil); err != nil {"}},
+		change{inJournal, "err := l.moveIntoBolt(nil);", "err := error(nil);"}},
 
 	// A write fails only if it had no effect, and succeeds only once it is durable.
 	{"an append is not synced", "TestAnAppendToTheJournalIsOneWriteAndOneSync",
