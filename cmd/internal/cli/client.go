@@ -133,6 +133,29 @@ func Each[T any](ctx context.Context, c *Client, list func(context.Context) iter
 	return nil
 }
 
+// fetchedAtOnce is as many requests as a node takes on one HTTP/2 connection.
+const fetchedAtOnce = 32
+
+// FetchEach calls fetch for each name, and passes the results to yield in order, until yield returns an error. It
+// fetches several names at once, because each request takes a round trip, and may wait for a node that hangs.
+func FetchEach[T any](names []string, fetch func(name string) (T, error), yield func(name string, result T, err error) error) error {
+	for batch := range slices.Chunk(names, fetchedAtOnce) {
+		var fetching sync.WaitGroup
+		var results [fetchedAtOnce]T
+		var errs [fetchedAtOnce]error
+		for i, name := range batch {
+			fetching.Go(func() { results[i], errs[i] = fetch(name) })
+		}
+		fetching.Wait()
+		for i, name := range batch {
+			if err := yield(name, results[i], errs[i]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // EachSorted is Each for the members of a JSON object. Nodes send them sorted by name. JSON does not
 // promise an order, so each batch is sorted again.
 func EachSorted[T any](ctx context.Context, c *Client, list func(context.Context) iter.Seq2[T, error], name func(T) string, yield func(T) error) error {

@@ -258,6 +258,7 @@ func readCAs(caCert string) ([]byte, error) {
 // httpClientFor trusts the result of readCAs, or the system's CAs if that is nil.
 func (p *Program) httpClientFor(cas []byte) *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.MaxIdleConnsPerHost = fetchedAtOnce // without HTTP/2, each of those requests needs a connection
 	transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
 	if cas != nil {
 		transport.TLSClientConfig.RootCAs = x509.NewCertPool()

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -116,28 +114,15 @@ func (r review[Settings, Row]) print(ctx context.Context, g *group, c *cli.Clien
 	return err
 }
 
-// eachCallers yields the callers of the services in order. It asks for several at once, because each
-// request may wait for a node that hangs.
+// eachCallers yields the callers of the services in order.
 func eachCallers(ctx context.Context, c *cli.Client, names []string, yield func(name string, all service.Callers) error) error {
-	const atOnce = 8
-	for batch := range slices.Chunk(names, atOnce) {
-		var asking sync.WaitGroup
-		var results [atOnce]service.Callers
-		var errs [atOnce]error
-		for i, name := range batch {
-			asking.Go(func() { results[i], errs[i] = callersOf(ctx, c, name) })
+	fetch := func(name string) (service.Callers, error) { return callersOf(ctx, c, name) }
+	return cli.FetchEach(names, fetch, func(name string, all service.Callers, err error) error {
+		if cli.IsNotFound(err) { // it was deleted meanwhile
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("the list ends before %s: %w", cli.Visible(name), err)
 		}
-		asking.Wait()
-		for i, name := range batch {
-			if cli.IsNotFound(errs[i]) { // it was deleted meanwhile
-				continue
-			} else if errs[i] != nil {
-				return fmt.Errorf("the list ends before %s: %w", cli.Visible(name), errs[i])
-			}
-			if err := yield(name, results[i]); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+		return yield(name, all)
+	})
 }
