@@ -47,7 +47,7 @@ func BenchmarkScale(b *testing.B) {
 	}
 	pattern, err := regexp.Compile(*chosen)
 	must(b, err)
-	measured := slices.DeleteFunc(slices.Concat(rows, bulkRows), func(r row) bool { return !pattern.MatchString(r.line) })
+	measured := slices.DeleteFunc(slices.Concat(rows, requestPerRecord, bulkRows), func(r row) bool { return !pattern.MatchString(r.line) })
 	if len(measured) == 0 {
 		b.Fatalf("no row matches %s; see rows_test.go", pattern)
 	}
@@ -130,6 +130,7 @@ func startSubject(b *testing.B, provider *signintest.Provider, records size) *su
 		s.commandTime += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 		return commandtest.Outcome{Code: cmd.ProcessState.ExitCode(), Stdout: stdout.String(), Stderr: stderr.String()}
 	})
+	s.writeNamesFile(b)
 	return s
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"net/http"
 	"path"
 	"slices"
@@ -139,21 +140,32 @@ func (l nameList) revoke(ctx context.Context, p *cli.Program, c *cli.Client, out
 
 // lookUp returns the times of those named tokens that exist.
 func lookUp(ctx context.Context, c *cli.Client, names []string) (map[string]tokenTimes, error) {
-	existing := map[string]tokenTimes{}
-	for account, names := range byAccount(names) {
-		wanted := setOf(names)
+	wanted, accounts := setOf(names), []string{}
+	for account := range byAccount(names) {
+		accounts = append(accounts, account)
+	}
+	// One list of all tokens would silently omit a forbidden account, so each account gets its own request.
+	fetch := func(account string) (map[string]tokenTimes, error) {
+		found := map[string]tokenTimes{}
 		tokens := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] { return c.API.Tokens(ctx, account) }
-		err := cli.Each(ctx, c, tokens, func(t jetonclient.Token) error {
+		return found, cli.Each(ctx, c, tokens, func(t jetonclient.Token) error {
 			if info := indexToken(t); wanted[info.qualifiedName()] {
-				existing[info.qualifiedName()] = info.tokenTimes
+				found[info.qualifiedName()] = info.tokenTimes
 			}
 			return nil
 		})
-		if err != nil {
-			return nil, err
-		}
 	}
-	return existing, nil
+	existing := map[string]tokenTimes{}
+	add := func(_ string, found map[string]tokenTimes, err error) error {
+		maps.Copy(existing, found)
+		return err
+	}
+	// The first request goes alone, so that the others share its connection, and a wrong password is tried only once.
+	first := min(1, len(accounts))
+	if err := cli.FetchEach(accounts[:first], fetch, add); err != nil {
+		return nil, err
+	}
+	return existing, cli.FetchEach(accounts[first:], fetch, add)
 }
 
 // matching leaves out and reports the rows whose name belongs to a token with a different creation time. Nobody has
