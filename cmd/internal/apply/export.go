@@ -68,7 +68,35 @@ func Export(actual client.Configuration, namespaces []string, where string) ([]b
 			add(file, section, list)
 		}
 	}
-	return encode(file)
+	return encodeInParts(file)
+}
+
+// recordsPerPart is how many records encodeInParts passes to the library at a time.
+const recordsPerPart = 16
+
+// encodeInParts is encode for a file with many records. The library holds a large event for every key and value until
+// its document ends, so each part is a separate document, which repeats the heading of its section.
+func encodeInParts(file *yaml.Node) ([]byte, error) {
+	var text []byte
+	for section := range slices.Chunk(file.Content, 2) {
+		records := section[1].Content
+		for i := 0; i == 0 || i < len(records); i += 2 * recordsPerPart { // an empty section has one part
+			some := &yaml.Node{Kind: yaml.MappingNode, Content: records[i:min(i+2*recordsPerPart, len(records))]}
+			part := add(mapping(), section[0].Value, some)
+			if text == nil {
+				part.HeadComment = file.HeadComment
+			}
+			encoded, err := encode(part)
+			if err != nil {
+				return nil, err
+			}
+			if i > 0 {
+				_, encoded, _ = bytes.Cut(encoded, []byte("\n"))
+			}
+			text = append(text, encoded...)
+		}
+	}
+	return text, nil
 }
 
 // CheckExport returns an error unless apply would read the exported file, and find nothing to change.
@@ -80,7 +108,7 @@ func CheckExport(file []byte, actual client.Configuration) error {
 	} else if err != nil {
 		return errors.New(refused + err.Error())
 	}
-	if steps := NewPlan(w, actual, false).Steps; len(steps) > 0 {
+	if steps := compare(w, actual, false, func(*Plan, ID, wanted) {}).Steps; len(steps) > 0 {
 		return fmt.Errorf("this export would change %s, which a file cannot describe exactly", steps[0].ID)
 	}
 	return nil

@@ -120,6 +120,12 @@ type Plan struct {
 // namespace, such as roles and issuers, are never deleted, unless their kind is Pruned and the files
 // have its section.
 func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
+	return compare(w, actual, prune, (*Plan).warnAboutUnchanged)
+}
+
+// compare is NewPlan with a choice of what happens to each unchanged record, because finding the warnings about a
+// record costs more than comparing it.
+func compare(w *Wanted, actual client.Configuration, prune bool, unchanged func(*Plan, ID, wanted)) *Plan {
 	p := &Plan{Steps: []Step{}, caller: actual.Account, order: creationOrder()}
 	existing, managed := byID(actual), map[scope]bool{}
 	for _, id := range slices.SortedFunc(maps.Keys(w.records), byName) { // so that warnings have one order
@@ -136,7 +142,7 @@ func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 		case !same(id.Kind, have.Body, want.stored):
 			if p.keepUnknownFields(&want, have) && same(id.Kind, have.Body, want.stored) {
 				p.matched = append(p.matched, id)
-				p.warnAboutUnchanged(id, want)
+				unchanged(p, id, want)
 				continue
 			}
 			s := Step{Action: Update, ID: id, Before: have.Body, After: want.stored, Body: want.body, ETag: have.ETag}
@@ -148,7 +154,7 @@ func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 			p.Steps = append(p.Steps, s)
 		default:
 			p.matched = append(p.matched, id)
-			p.warnAboutUnchanged(id, want)
+			unchanged(p, id, want)
 		}
 	}
 	for _, kind := range w.pruned {
