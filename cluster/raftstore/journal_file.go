@@ -70,6 +70,8 @@ func createJournal(path string) (*journalFile, error) {
 	if err != nil {
 		return nil, errors.Join(err, file.Close(), os.Remove(path))
 	}
+	// Linux caches a large write in large pages, and would then go through a whole such page for each batch.
+	dropFromCache(file)
 	return j, nil
 }
 
