@@ -150,6 +150,13 @@ func (l *checkedLog) moveIntoBolt(entries []*raft.Log) error {
 	if entries = slices.Concat(l.unmoved(), entries); len(entries) == 0 {
 		return nil
 	}
+	// After a failure, a small write first shows that the disk takes any. So many entries may need a larger mapping,
+	// which a read-only file system refuses, and the store would then have to give up the file.
+	if l.journal != nil && l.journal.spent {
+		if err := l.storeLap(l.countingLap()); err != nil {
+			return err
+		}
+	}
 	if l.checksums {
 		entries = withChecksums(entries)
 	}
@@ -175,8 +182,13 @@ func (l *checkedLog) setLap(next lap) error {
 	return l.recordLap(next)
 }
 
+func (l *checkedLog) storeLap(counting lap) error {
+	return l.set([]byte(lapKey), binary.BigEndian.AppendUint64(nil, uint64(counting)))
+}
+
+// recordLap makes another lap count.
 func (l *checkedLog) recordLap(next lap) error {
-	err := l.set([]byte(lapKey), binary.BigEndian.AppendUint64(nil, uint64(next)))
+	err := l.storeLap(next)
 	if err == nil && l.journal != nil {
 		l.journal.lap, l.journal.end = next, 0
 	}

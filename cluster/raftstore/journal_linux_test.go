@@ -94,6 +94,22 @@ func TestALapEndsWithAWriteThatFails(t *testing.T) {
 	wantLast(t, s.crash(), 4)
 }
 
+// A read-only file system also refuses a larger mapping, after which the store would have to give up its log.
+func TestADiskThatTakesNoWritesIsNotAskedForRoomForTheJournalsEntries(t *testing.T) {
+	t.Parallel()
+	s := withLargeJournal(t)
+	disktest.NewThread(t, func(disktest.Call) unix.Errno { return unix.EROFS }, disktest.Pwrite, disktest.Mmap).Do(func() {
+		for range 2 {
+			testkit.WantError(t, s.Log.StoreLog(entryOf(11, 1)), "read-only")
+		}
+	})
+	if damage := s.Broken(); damage != nil {
+		t.Fatal(damage)
+	}
+	appendEach(t, s.Store, 11, 11)
+	wantLast(t, s.crash(), 11)
+}
+
 // onFullDisk copies a store to a disk without free space, and runs a test there.
 func onFullDisk(t *testing.T, prepare func(*testing.T) (dir string), test func(t *testing.T, dir string, free func())) {
 	t.Parallel()
@@ -172,10 +188,10 @@ func TestAStartOnAFullDiskDropsAJournalThatASnapshotReplaces(t *testing.T) {
 func TestACompactionOnAFullDiskMakesRoomForTheJournalsEntries(t *testing.T) {
 	onFullDisk(t, func(t *testing.T) string {
 		s := openJournaled(t, t.TempDir())
-		for index := uint64(1); index <= 39; index++ { // the journal is nearly full for the second time
+		for index := uint64(1); index <= 58; index++ { // bbolt gets two laps, and the journal has the third
 			must(t, s.Log.StoreLog(entryOf(index, 100_000)))
 		}
-		takeSnapshot(t, s.Snapshots, 39, 1)
+		takeSnapshot(t, s.Snapshots, 58, 1)
 		meta, err := readBoltMeta(s.file.file)
 		must(t, err)
 		dir := s.crash()
@@ -186,7 +202,7 @@ func TestACompactionOnAFullDiskMakesRoomForTheJournalsEntries(t *testing.T) {
 		if len(s.file.unmoved()) == 0 {
 			t.Fatal("the disk had room for the journal's entries")
 		}
-		must(t, s.Log.DeleteRange(1, 38))
+		must(t, s.Log.DeleteRange(1, 57))
 	})
 }
 

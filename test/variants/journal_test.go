@@ -102,6 +102,8 @@ var journalVariants = []journalVariant{
 		change{inJournal, "case replaced && to >= held.last:", "case false:"}},
 	{"a compaction needs room before it frees any", "TestACompactionOnAFullDiskMakesRoomForTheJournalsEntries",
 		change{inJournal, "case replaced && held.first < inBolt:", "case false:"}},
+	{"a read-only disk is asked for a larger mapping", "TestADiskThatTakesNoWritesIsNotAskedForRoomForTheJournalsEntries",
+		change{inJournal, "l.journal != nil && l.journal.spent", "false"}},
 	{"an append needs room for a journal", "TestALogWithoutRoomForAJournalStillTakesEntries",
 		change{inJournal, "l.createAt = time.Now().Add(createAgainAfter)\n\t\t\treturn nil", "return err"}},
 }

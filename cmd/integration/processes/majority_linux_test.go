@@ -45,19 +45,9 @@ func TestALostMajorityWithFullDisksOnlyNeedsRoom(t *testing.T) {
 			makeRoom = append(makeRoom, disk.Fill(t))
 		}
 		node0 := o.servers[0]
-		admin, err := client.New(client.Config{
-			URL: "https://" + node0.HTTPAddress, CAFile: filepath.Join(node0.data(), "ca.crt"), User: "elastic", Password: programtest.Password,
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
 		testkit.EventuallyWithin(t, 3*programtest.Patience, "the disks to stop the cluster", func() bool {
-			// The log first uses up its journal and its free pages. A full disk refuses no revocation, and even that of
-			// an unknown token is an entry.
-			for range 200 {
-				if err := admin.RevokeToken(testkit.Within(t, time.Second), "shop/web", rand.Text()); !errors.Is(err, client.ErrNotFound) {
-					break
-				}
+			for _, s := range o.servers { // one node may run out of room before the others
+				s.addEntries()
 			}
 			return strings.Contains(o.try(node0, showStatus).Stdout, "the cluster has no leader")
 		})
@@ -241,6 +231,22 @@ func (s server) config() string { return filepath.Join(s.Dir, "config") }
 func (s server) data() string   { return filepath.Join(s.Dir, "data") }
 
 func (s server) isRunning() bool { return s.Cmd != nil && !s.HasEnded() }
+
+// addEntries uses up the journal and the free pages of the logs, for as long as the node takes changes. A full disk
+// refuses no revocation, and even that of an unknown token is an entry.
+func (s server) addEntries() {
+	admin, err := client.New(client.Config{
+		URL: "https://" + s.HTTPAddress, CAFile: filepath.Join(s.data(), "ca.crt"), User: "elastic", Password: programtest.Password,
+	})
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	for range 600 {
+		if err := admin.RevokeToken(testkit.Within(s.T, time.Second), "shop/web", rand.Text()); !errors.Is(err, client.ErrNotFound) {
+			return
+		}
+	}
+}
 
 func (s server) start(flags ...string) {
 	s.Run(programtest.Command(s.T, append([]string{"start", "--config", s.config()}, flags...)...))
