@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -78,7 +77,7 @@ func (s *site) awaitSnapshots() {
 // flipRevocation changes the token's name in the entry that deletes it.
 func (s *site) flipRevocation(n *nodetest.Node) {
 	s.t.Helper()
-	if slices.Contains(s.Running(), n) {
+	if _, err := os.Stat(story.JournalFile(n)); err == nil { // a stop removes it, and only a change creates it again
 		s.extendLog(n)
 	}
 	story.FlipIn(s.t, story.LogFile(n), `"name":"`+revokedName)
