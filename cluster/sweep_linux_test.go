@@ -94,17 +94,14 @@ func leaderStory(voters ...string) sweepStory {
 func TestNoFailedFileOperationMakesRaftAndItsFilesDiffer(t *testing.T) {
 	t.Parallel()
 	testkit.OnlyVirtual(t, "the sweep cannot wait until a node is idle")
-	onlyBolt := followerStory()
-	onlyBolt.onlyBolt = true
-	for role, story := range map[string]sweepStory{
-		"follower": followerStory(), "leader": leaderStory("self", "a", "b"), "lone node": leaderStory("self"), "follower without a journal": onlyBolt,
-	} {
-		t.Run(role+", once", func(t *testing.T) {
-			if story.onlyBolt {
-				testkit.OnlyIn(t, testkit.Slow)
-			}
-			sweep(t, story, false)
-		})
+	stories := map[string]sweepStory{"follower": followerStory(), "leader": leaderStory("self", "a", "b"), "lone node": leaderStory("self")}
+	if testkit.Damage.Chosen() { // the other stories also write to bbolt, when they move their entries
+		onlyBolt := followerStory()
+		onlyBolt.onlyBolt = true
+		stories["follower without a journal"] = onlyBolt
+	}
+	for role, story := range stories {
+		t.Run(role+", once", func(t *testing.T) { sweep(t, story, false) })
 		t.Run(role+", lasting", func(t *testing.T) {
 			testkit.OnlyIn(t, testkit.Slow)
 			sweep(t, story, true)
