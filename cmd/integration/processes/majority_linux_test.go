@@ -45,10 +45,22 @@ func TestALostMajorityWithFullDisksOnlyNeedsRoom(t *testing.T) {
 			makeRoom = append(makeRoom, disk.Fill(t))
 		}
 		node0 := o.servers[0]
-		testkit.EventuallyWithin(t, 3*programtest.Patience, "the disks to stop the cluster", func() bool {
-			for _, s := range o.servers { // one node may run out of room before the others
+		hasRoom := func(s server) bool { return !s.Logged("raft.db: no space left on device") }
+		testkit.EventuallyWithin(t, 3*programtest.Patience, "two logs to fill", func() bool {
+			for _, s := range o.servers {
 				s.addEntries()
 			}
+			return len(slices.DeleteFunc(slices.Clone(o.servers), hasRoom)) >= 2
+		})
+		// The third journal can have some blocks left, so its node would lead without committing anything. After a
+		// crash, that journal takes no further entry.
+		for _, s := range o.servers {
+			if hasRoom(s) {
+				s.Kill()
+				s.start()
+			}
+		}
+		testkit.EventuallyWithin(t, 3*programtest.Patience, "the disks to stop the cluster", func() bool {
 			return strings.Contains(o.try(node0, showStatus).Stdout, "the cluster has no leader")
 		})
 
