@@ -50,12 +50,11 @@ func TestAnAppendToTheJournalIsOneWriteAndOneSync(t *testing.T) {
 // After a failed writeback, ext4 takes the page for clean, so a second sync succeeds without writing it.
 func TestAnAppendOutlastsAFailedWritebackOfTheJournal(t *testing.T) {
 	journalOnExt4(t, func(t *testing.T, s journaledStore, disk disktest.Disk) {
-		repair, syncs := disk.FailWriteback(t, s.path(), 2*blockSize), 0
+		repair := disk.FailWriteback(t, s.path(), 2*blockSize)
+		var syncs atomic.Int32
 		disktest.InterceptCall(t, s.dir, func(call disktest.Call) unix.Errno {
-			if isSync(call) {
-				if syncs++; syncs == 2 {
-					repair()
-				}
+			if isSync(call) && syncs.Add(1) == 2 {
+				repair()
 			}
 			return 0
 		}, func() { appendEach(t, s.Store, 4, 4) })
