@@ -62,6 +62,9 @@ func (t *ServiceToken) originalReceipt() string {
 	return originalOf("token", tokenKey(t.Account, t.Name)) + string(t.Hash)
 }
 
+// isOfToken reports whether the digest is an originalReceipt.
+func (u *UsedJWT) isOfToken() bool { return strings.HasPrefix(u.Digest, "token:") }
+
 func (s *State) keepOriginal(t *ServiceToken) { s.keepReceipt(t.originalReceipt(), t.Account) }
 
 // keepAllOriginals is keepOriginals for every account that has imported keys. It also gives the receipts

@@ -38,23 +38,24 @@ func (s *Service) ImportKeys(ctx context.Context, who auth.Identity, r keyfile.R
 		if result.Problems != nil || result.Imported == 0 {
 			return result, nil
 		}
-		steps, err := s.importSteps(state, who, c)
-		if err != nil {
+		c.Originals = []fsm.ServiceToken{} // recordOriginals finds them
+		pending, charged := s.pendingOriginals(state, c.UserManaged)
+		if err := s.tryTeamImport(state, charged, who, c); err != nil {
 			return keyfile.Result{}, err
 		}
 		if r.DryRun {
-			return result, s.core.CheckGrowth(state, steps[len(steps)-1], budget.Change{})
+			return result, s.core.CheckGrowth(state, c, budget.Change{})
 		}
 		perm, err := s.core.AuthorizeAccounts(ctx, who, action, c.UserManaged...)
 		if err != nil {
 			return keyfile.Result{}, err
 		}
-		for _, step := range steps[:len(steps)-1] {
+		for step := range recordOriginals(state, pending) {
 			if _, _, err := perm.Propose(ctx, step); err != nil {
 				return keyfile.Result{}, err
 			}
 		}
-		switch code, again, err := perm.Propose(ctx, steps[len(steps)-1]); {
+		switch code, again, err := perm.Propose(ctx, c); {
 		case err != nil:
 			return keyfile.Result{}, err
 		case code == fsm.OK:
@@ -66,25 +67,18 @@ func (s *Service) ImportKeys(ctx context.Context, who auth.Identity, r keyfile.R
 	return keyfile.Result{}, &auth.ArgumentError{Reason: "other requests keep changing these tokens, and nothing was imported: try again"}
 }
 
-// importSteps returns the commands of an import. It tries a team's import first, because the receipts of
-// the first steps would stay if a later one were refused.
-func (s *Service) importSteps(state *fsm.State, who auth.Identity, planned *fsm.ImportServiceTokens) (steps []*fsm.ImportServiceTokens, err error) {
+// tryTeamImport checks a team's whole import first, because the receipts of the originals would stay if the keys were
+// refused. charged is the state with the cost of those receipts.
+func (s *Service) tryTeamImport(state, charged *fsm.State, who auth.Identity, planned *fsm.ImportServiceTokens) error {
 	change := auth.BoundedChange(who.ReloadedIn(state), auth.Claim{Action: account.ActionImportTokens, Accounts: planned.UserManaged})
 	if _, enforced := state.Budget(); !enforced || change.Owners == nil {
-		return slices.Collect(splitImport(state, planned)), nil
+		return nil
 	}
 	if err := checkImportedRoles(state, planned); err != nil {
-		return nil, &auth.ArgumentError{Reason: err.Error()}
+		return &auth.ArgumentError{Reason: err.Error()}
 	}
-	after := state
-	for step := range splitImport(state, planned) {
-		after, _ = after.Try(step)
-		if err := s.core.Directory.CheckBudget(state, after, change); err != nil {
-			return nil, err
-		}
-		steps = append(steps, step)
-	}
-	return steps, nil
+	after, _ := charged.Try(planned)
+	return s.core.Directory.CheckBudget(state, after, change)
 }
 
 // planImport checks every key, and returns the command for those that are new.

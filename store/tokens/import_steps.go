@@ -10,13 +10,23 @@ import (
 // maxOriginals keeps the entry of a step below fsm.MaxEntry.
 const maxOriginals = 1000
 
-// splitImport yields the commands that carry out a planned import; the last is the import itself. Those before it
-// record the accounts' native secrets, which may be many, so that no step of the log has to look for them.
-// A secret that is newer than the state cannot be among the keys.
-func splitImport(state *fsm.State, planned *fsm.ImportServiceTokens) iter.Seq[*fsm.ImportServiceTokens] {
+// pendingOriginals is fsm.OriginalsCache.Pending. The caches are in a pool, so that no import waits for another, and
+// an idle node frees the old states that they refer to.
+func (s *Service) pendingOriginals(state *fsm.State, accounts []string) (pending []string, charged *fsm.State) {
+	cache, reused := s.originals.Get().(*fsm.OriginalsCache)
+	if !reused {
+		cache = new(fsm.OriginalsCache)
+	}
+	defer s.originals.Put(cache)
+	return cache.Pending(state, accounts)
+}
+
+// recordOriginals yields the commands that precede an import. They record the accounts' native secrets, which may be
+// many, so that no step of the log has to look for them. A secret that is newer than the state cannot be among the keys.
+func recordOriginals(state *fsm.State, accounts []string) iter.Seq[*fsm.ImportServiceTokens] {
 	return func(yield func(*fsm.ImportServiceTokens) bool) {
 		var originals []fsm.ServiceToken
-		for _, account := range planned.UserManaged {
+		for _, account := range accounts {
 			for t := range state.Originals(account) {
 				if originals = append(originals, t); len(originals) < maxOriginals {
 					continue
@@ -27,12 +37,9 @@ func splitImport(state *fsm.State, planned *fsm.ImportServiceTokens) iter.Seq[*f
 				originals = nil
 			}
 		}
-		if originals != nil && !yield(&fsm.ImportServiceTokens{Originals: originals}) {
-			return
+		if originals != nil {
+			yield(&fsm.ImportServiceTokens{Originals: originals})
 		}
-		last := *planned
-		last.Originals = []fsm.ServiceToken{}
-		yield(&last)
 	}
 }
 

@@ -1,6 +1,8 @@
 package tokens
 
 import (
+	"sync"
+
 	"jeton/auth"
 	"jeton/internal/overload"
 )
@@ -10,6 +12,7 @@ type Service struct {
 	core      *auth.Core
 	servesTLS bool
 	batches   *overload.Turns // by team
+	originals sync.Pool       // of *fsm.OriginalsCache
 }
 
 // New returns a Service. servesTLS says that the nodes' addresses begin with https.
