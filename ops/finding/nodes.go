@@ -28,7 +28,7 @@ func (a *assessment) checkProblems() {
 	lacking := map[string][]string{}
 	for _, p := range mergeHolds(a.Problems) {
 		if _, explained := a.ofNode[p.Node]; p.Is(codes.ProblemFilesUncompared) && p.Node != "" && (explained || a.whyMissing(p.Node) != nil) {
-			lacking[p.Node] = []string{"files"}
+			lacking[p.Node] = []string{"file checks"}
 			continue
 		}
 		if p.ExplainsState() {

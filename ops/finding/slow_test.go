@@ -23,6 +23,6 @@ func TestGuardsAndNodesAreNotBlamedForAnotherNodesLink(t *testing.T) {
 	if len(found) != 2 {
 		t.Fatal(found)
 	}
-	testkit.WantIn(t, fmt.Sprint(found[0].Code, found[0].Services, found[0].Effects), "node_slow[shop/orders]", "files and guards of node2", "guards at node1 have no lease")
+	testkit.WantIn(t, fmt.Sprint(found[0].Code, found[0].Services, found[0].Effects), "node_slow[shop/orders]", "file checks and guards of node2", "guards at node1 have no lease")
 	testkit.WantIn(t, fmt.Sprint(found[1].Code, found[1].Services), "leases_suspended[billing/ledger]")
 }

@@ -71,7 +71,7 @@ func TestADeadNodeIsOneFinding(t *testing.T) {
 		e.cluster.Nodes[2].Drop()
 		time.Sleep(absentAfter)
 		testkit.WantIn(e.T, e.codes(), "[{critical node_unreachable node2}]")
-		testkit.WantIn(e.T, e.finding("node2"), "files, guards and latest calls are missing", "may admit revoked callers")
+		testkit.WantIn(e.T, e.finding("node2"), "file checks, guards and latest calls are missing", "may admit revoked callers")
 		for _, view := range []string{e.page("service?service=" + orders), e.Printed(0, "service", "show", orders)} {
 			if e.wantInOrder(view, "node2 did not report", "incomplete", "may admit revoked callers"); strings.Count(view, "node2") != 1 {
 				e.Errorf("the node is not named exactly once:\n%s", view)
