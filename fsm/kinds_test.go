@@ -56,7 +56,7 @@ func TestEveryTreeIsInBackupsAndRestores(t *testing.T) {
 	restore := func(when string, present State, backup *State) {
 		stage := &StageRestore{Stage: "new", Records: slices.Collect(backup.Restorables)}
 		want(t, "outcome of the stage", stage.apply(&present), OK)
-		wantTrees(t, "in the stage", present.stage.records, backup, notInBackups...)
+		wantTrees(t, "in the stage", present.stage.records, backup, append([]string{"imported"}, notInBackups...)...)
 		commit := &CommitRestore{ID: "new", Stage: "new", Chunks: 1, Digest: ChainDigest("", ""), Records: backup.Counts()}
 		want(t, "outcome of the restore", commit.apply(&present), OK)
 		wantTrees(t, when, &present, backup, notInBackups...)

@@ -10,6 +10,9 @@ type OriginalsCache struct {
 	bytes    map[string]int // by account: what the receipts of its Originals will be charged
 }
 
+// cacheAbove is the number of native tokens above which an account is cached. Most imports then compare no states.
+const cacheAbove = 32
+
 // Pending returns those of the accounts that have Originals. It also returns the state with the usage that their
 // receipts will add, but without the receipts, for checking a budget.
 func (c *OriginalsCache) Pending(s *State, accounts []string) (pending []string, charged *State) {
@@ -21,7 +24,9 @@ func (c *OriginalsCache) Pending(s *State, accounts []string) (pending []string,
 			for t := range s.Originals(account) {
 				bytes += (&UsedJWT{Digest: t.originalReceipt(), Account: account}).charge().bytes
 			}
-			c.bytes[account] = bytes
+			if sumOf(s.tokens, account+"/") > cacheAbove {
+				c.bytes[account] = bytes
+			}
 		}
 		if bytes > 0 {
 			pending = append(pending, account)
@@ -35,6 +40,7 @@ func (c *OriginalsCache) Pending(s *State, accounts []string) (pending []string,
 func (c *OriginalsCache) moveTo(s *State) {
 	if len(c.bytes) == 0 {
 		*c = OriginalsCache{s.tokens, s.usedJWTs, map[string]int{}}
+		return
 	}
 	for _, t := range slices.Concat(difference(c.tokens, s.tokens)) {
 		if t.mayHaveNativeSecret() {

@@ -11,6 +11,9 @@ func TestTheCacheOfOriginalsAgreesWithRecordingThemInAnySequenceOfStates(t *test
 	accounts := []string{"shop/api", "shop/web", "bank/api"}
 	for _, level := range []int{BudgetLevel - 1, Level} {
 		random, states := rand.New(rand.NewPCG(1, uint64(level))), []*State{{level: level}}
+		for i := range 2 * cacheAbove { // bank/api stays too small to be cached
+			states[0].addServiceToken(&ServiceToken{Account: accounts[i%2], Name: fmt.Sprint("old-", i), Hash: "native"})
+		}
 		var cache OriginalsCache
 		for step := range 2000 {
 			// Concurrent requests can have older states.

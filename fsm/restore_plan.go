@@ -39,7 +39,7 @@ func (c *CommitRestore) plan(s *State) (*State, Code) {
 	cluster.Lineage = lineage
 	after.cluster = &cluster
 	p.credentials(&after)
-	if !after.reindexImported() {
+	if after.tokens != s.tokens && !after.reindexImported() {
 		return nil, Incomplete
 	}
 	p.contents(&after)
@@ -148,7 +148,7 @@ func (p *planner) bothTokens(present, backup PackedToken) (PackedToken, string) 
 	case !p.asBackup && !p.narrows() && p.accountWasGone(present.unpack().Account):
 		// Its account was deleted, which ended the token, and is restored.
 		return PackedToken{}, StaysRevoked
-	case sameSecret(present.unpack(), backup.unpack()):
+	case present == backup || sameSecret(present.unpack(), backup.unpack()):
 		return present, "" // its LastUsed is newer
 	case p.asBackup:
 		return backup, Overwritten

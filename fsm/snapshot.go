@@ -350,7 +350,7 @@ func (l *line) into(s *State, m *memory) error {
 	case l.Stage != nil:
 		s.stage = &stage{stageMeta: *l.Stage, records: new(State)}
 	case l.Staged != nil && s.stage != nil:
-		return l.Staged.into(s.stage.records)
+		return l.Staged.intoStage(s.stage.records)
 	case l.Outcome != nil && len(m.order) < Remembered:
 		m.put(*l.Outcome)
 	default:

@@ -259,7 +259,8 @@ func split[T keyed](t *tree[T]) []*tree[T] {
 	if t.children != nil {
 		return []*tree[T]{parent(slices.Clone(t.children[:half])), parent(slices.Clone(t.children[half:]))}
 	}
-	return []*tree[T]{leaf(slices.Clone(t.records[:half])), leaf(slices.Clone(t.records[half:]))}
+	first := leaf(slices.Clone(t.records[:half]))
+	return []*tree[T]{first, {size: t.size - half, sum: t.sum - first.sum, records: slices.Clone(t.records[half:])}}
 }
 
 // replace returns a copy of the list with other elements in place of those from i to end.

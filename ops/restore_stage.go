@@ -1,12 +1,15 @@
 package ops
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"io"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"jeton/auth"
 	"jeton/cluster/peer"
@@ -21,13 +24,21 @@ type staging struct {
 	commit  *fsm.CommitRestore
 	upload  *upload
 	budget  memoryBudget
+	// proposal runs at most one propose, which writes to commit and budget.
+	proposal errgroup.Group
 
 	returnsAll     bool  // see beginReview
 	untilDiskCheck int64 // bytes; see checkDisks
 }
 
-// stageAll stages the whole backup, in entries that are small enough not to delay others.
+// stageAll stages the whole backup, in entries that are small enough not to delay others. It reads the next chunk
+// while the cluster stores the previous one.
 func (st *staging) stageAll(ctx context.Context, in *backup.Reader) error {
+	err := st.proposeAll(ctx, in)
+	return cmp.Or(st.proposal.Wait(), err)
+}
+
+func (st *staging) proposeAll(ctx context.Context, in *backup.Reader) error {
 	var c chunk
 	var text []byte
 	for {
@@ -63,8 +74,11 @@ func withoutEffect(err error) error {
 	return err
 }
 
-// stage proposes one chunk.
+// stage waits for the previous chunk, and begins to propose this one. The caller may reuse c.text.
 func (st *staging) stage(ctx context.Context, c chunk) error {
+	if err := st.proposal.Wait(); err != nil {
+		return err
+	}
 	if err := st.checkRoom(ctx, c.footprint); err != nil {
 		return err
 	}
@@ -72,6 +86,11 @@ func (st *staging) stage(ctx context.Context, c chunk) error {
 		return err
 	}
 	digest := c.digest()
+	st.proposal.Go(func() error { return st.propose(ctx, c, digest) })
+	return nil
+}
+
+func (st *staging) propose(ctx context.Context, c chunk, digest string) error {
 	code, _, err := st.perm.Propose(ctx, &fsm.StageRestore{
 		Stage: st.commit.Stage, Seq: st.commit.Chunks, Now: st.service.now().UnixMilli(), Digest: digest, Records: c.list,
 	})

@@ -22,6 +22,7 @@ type Reader struct {
 	in     *bufio.Reader
 	digest hash.Hash
 	text   []byte // the current line
+	parsed line   // reused, so that a large backup leaves little garbage
 	size   int64  // bytes so far
 	err    error  // sticky
 
@@ -33,6 +34,7 @@ type Reader struct {
 	seen          fsm.Counts
 	kinds         map[string]int // counts the records that are an fsm.Record
 	attribution   attribution    // of the records that follow
+	supplement    supplement     // of the next record
 	left          int            // records that meta still promises
 }
 
@@ -123,18 +125,18 @@ func (r *Reader) Next() (fsm.Restorable, error) {
 
 // nextAfterAttributions is next, but keeps attributions for itself and takes them out of the counts.
 func (r *Reader) nextAfterAttributions() (*line, error) {
-	var s supplement
+	r.supplement = supplement{}
 	for {
 		l, err := r.next()
 		switch {
 		case err != nil:
 			return nil, err
 		case !isAttribution(l.Restorable):
-			s.attach(&l.Restorable)
+			r.supplement.attach(&l.Restorable)
 			return l, nil
 		case l.Record.Kind == supplementKind:
 			r.noteSetting(l.Record.Name)
-			err = decodeKnown(l.Record.Fields.JSON, &s)
+			err = decodeKnown(l.Record.Fields.JSON, &r.supplement)
 		default:
 			r.attribution = attribution{}
 			err = decodeKnown(l.Record.Fields.JSON, &r.attribution)
@@ -166,7 +168,7 @@ func decodeKnown[T line | attribution | supplement](text []byte, into *T) error 
 
 var errNotOneRecord = damaged("a line does not have exactly one record")
 
-// next reads a line. At the last one it verifies the checksum.
+// next reads a line, which is valid until the next call. At the last one it verifies the checksum.
 func (r *Reader) next() (*line, error) {
 	raw, err := r.readLine()
 	if err != nil {
@@ -174,7 +176,8 @@ func (r *Reader) next() (*line, error) {
 	}
 	if record, ok := fsm.ScanRestorable(string(raw)); ok {
 		r.digest.Write(raw)
-		return &line{Restorable: record}, nil
+		r.parsed = line{Restorable: record}
+		return &r.parsed, nil
 	}
 	var l line
 	if err := decodeKnown(raw, &l); err != nil {
