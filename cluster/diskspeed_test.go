@@ -24,7 +24,7 @@ func TestADiskIsAsSlowWithAJournalAsWithout(t *testing.T) {
 	for journaled, takes := range map[bool]time.Duration{false: 2 * sync, true: sync} {
 		synctest.Test(t, func(t *testing.T) {
 			disk := &diskWatch{limit: time.Second, pause: func(string) {}, turn: make(chan struct{}, 1)}
-			disk.journaled.Store(journaled)
+			disk.journaled = func() bool { return journaled }
 			for range 20 {
 				if err := (watchedLog{slowLog{takes: takes}, disk}).StoreLog(new(raft.Log)); err != nil {
 					t.Fatal(err)

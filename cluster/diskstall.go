@@ -43,8 +43,8 @@ type diskWatch struct {
 	turn   chan struct{} // has room for one: one write at a time, as in the file
 	undone atomic.Pointer[undoneWrite]
 	voting atomic.Bool // Raft waits for a write of its term or vote
-	// journaled is set once a small write of entries needs only one sync.
-	journaled atomic.Bool
+	// journaled reports whether the latest entries went to the journal, with one sync.
+	journaled func() bool
 	// refused is when entries could not be stored; nil: the latest ones were.
 	refused atomic.Pointer[refusedEntries]
 	// writtenAt is when entries were last stored, and written reports each time.
@@ -157,7 +157,7 @@ func (l watchedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft
 func (l watchedLog) StoreLogs(entries []*raft.Log) error {
 	do := l.disk.do
 	if isSmall(entries) {
-		do = func(write func() error) error { return l.disk.measure(l.disk.journaled.Load(), write) }
+		do = func(write func() error) error { return l.disk.measure(write, l.disk.journaled) }
 	}
 	err := do(func() error { return l.LogStore.StoreLogs(entries) })
 	l.disk.stored(err)
@@ -237,7 +237,7 @@ func (c *Cluster) checkDisk() {
 	if c.ctx.Err() == nil {
 		c.faults.checkDescriptors()
 		if !c.disk.slowAndInUse() {
-			_ = c.disk.measure(false, func() error { return c.store.SetOwner(c.cfg.Self.ID) }) // reportStall logs it
+			_ = c.disk.measure(func() error { return c.store.SetOwner(c.cfg.Self.ID) }, nil) // reportStall logs it
 		}
 		c.fitElectionTimeout()
 		_, _ = c.store.Snapshots.List()

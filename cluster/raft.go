@@ -45,6 +45,7 @@ func (c *Cluster) openRaft(transport raftstore.Transport, conf *raft.Config) (er
 			return fmt.Errorf("bootstrap the cluster: %w", err)
 		}
 	}
+	c.disk.journaled = c.store.EndsInJournal
 	c.fsm = raftstore.NewFSM(c.cfg.Machine, c.cfg.Fatal)
 	c.shim, err = raftshim.Open(c.ctx, raftshim.Config{
 		Raft:          conf,

@@ -42,6 +42,9 @@ func (s *Store) UseJournal() {
 	}
 }
 
+// EndsInJournal reports whether the newest entries are only in the journal.
+func (s *Store) EndsInJournal() bool { return s.file != nil && len(s.file.unmoved()) > 0 }
+
 func (l *checkedLog) journalPath() string { return filepath.Join(filepath.Dir(l.path), journalName) }
 
 // unmoved returns the entries that are in the journal, but not in bbolt. It needs no lock.

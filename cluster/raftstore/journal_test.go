@@ -160,6 +160,16 @@ func TestAStoreHasNoJournalUntilItIsToldToUseOne(t *testing.T) {
 	}
 }
 
+func TestAStoreSaysWhetherItsLatestAppendHadOneSync(t *testing.T) {
+	t.Parallel()
+	s := withJournal(t, 3)
+	afterSmall := s.EndsInJournal()
+	must(t, s.Log.StoreLog(entryOf(4, maxJournaled+1)))
+	if afterLarge := s.EndsInJournal(); !afterSmall || afterLarge {
+		t.Errorf("after a small entry: %t; after a large entry: %t", afterSmall, afterLarge)
+	}
+}
+
 func TestTheJournalMovesWithItsStore(t *testing.T) {
 	t.Parallel()
 	to := t.TempDir()
