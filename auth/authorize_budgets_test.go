@@ -172,6 +172,23 @@ func TestImportingAndDeletingKeysFillsTheBudgetWithReceipts(t *testing.T) {
 	storetest.ExpectPermitted(t, n.PutAs(ann, "shop/web"))
 }
 
+func TestARefusedImportLeavesNoReceiptsOfNativeTokens(t *testing.T) {
+	n, ann := storetest.Shop(t)
+	storetest.ExpectPermitted(t, n.PutAs(ann, "shop/api"))
+	for i := range 50 {
+		storetest.ExpectPermitted(t, storetest.Second(n.CreateServiceToken(t.Context(), ann, "shop", "api", fmt.Sprint("t", i), tokens.TokenOptions{})))
+	}
+	used := n.State.Current().Stored("shop/")
+	n.SetBudget(used + 6<<10) // enough for the key, but not for the receipts
+	for _, dryRun := range []bool{true, false} {
+		_, err := n.ImportKeys(t.Context(), ann, keyfile.Request{DryRun: dryRun, Keys: []keyfile.Key{storetest.KeyOf("shop/api", "old", storetest.OldKey)}})
+		testkit.WantError(t, err, "[namespace.budget]")
+	}
+	if now := n.State.Current().Stored("shop/"); now != used {
+		t.Errorf("the usage has grown from %d to %d", used, now)
+	}
+}
+
 func TestTheAccessTokensOfANamespaceAreBounded(t *testing.T) {
 	n := storetest.OneNode(t)
 	n.StoreRole("wide", storetest.Delegating(`"shop-*/*"`, ``))

@@ -25,7 +25,7 @@ func (d *diskWatch) period() time.Duration { return d.limit / 2 }
 
 // measure is do for a small write. The time for which the write waits for its turn does not count. Members compare their
 // disks by a write with two syncs, which is all that an idle member has. So a write with one sync counts double.
-func (d *diskWatch) measure(write func() error, hadOneSync func() bool) error {
+func (d *diskWatch) measure(write func() error, wentToJournal func() bool) error {
 	return d.do(func() error {
 		if err := write(); err != nil {
 			return err
@@ -34,7 +34,7 @@ func (d *diskWatch) measure(write func() error, hadOneSync func() bool) error {
 		defer d.mu.Unlock()
 		d.measuredAt = time.Now()
 		took := time.Since(d.undone.Load().since)
-		if hadOneSync != nil && hadOneSync() {
+		if wentToJournal != nil && wentToJournal() {
 			took *= 2
 		}
 		d.writes.Add(d.measuredAt, took, d.period())

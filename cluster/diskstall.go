@@ -43,7 +43,7 @@ type diskWatch struct {
 	turn   chan struct{} // has room for one: one write at a time, as in the file
 	undone atomic.Pointer[undoneWrite]
 	voting atomic.Bool // Raft waits for a write of its term or vote
-	// journaled reports whether the latest entries went to the journal, with one sync.
+	// journaled reports whether the latest entries went to the journal, which usually takes one sync.
 	journaled func() bool
 	// refused is when entries could not be stored; nil: the latest ones were.
 	refused atomic.Pointer[refusedEntries]

@@ -2,15 +2,17 @@ package fsm
 
 import "slices"
 
-// OriginalsCache remembers which accounts have Originals, so that an import reads an account's tokens once and not for
-// each batch. It is right for any sequence of states, and fast if they differ little. The zero value is empty.
+// OriginalsCache remembers which accounts have Originals, so that an import need not read an account's tokens for each
+// batch. It reads them again after any change to a native token, even a recorded use. It is right for any sequence of
+// states, and fast if they differ little. The zero value is empty.
 type OriginalsCache struct {
 	tokens   *tree[PackedToken]
 	receipts *tree[*UsedJWT]
 	bytes    map[string]int // by account: what the receipts of its Originals will be charged
 }
 
-// cacheAbove is the number of native tokens above which an account is cached. Most imports then compare no states.
+// cacheAbove is the number of native tokens above which an account is cached. A smaller account is cheaper to
+// read again than to track.
 const cacheAbove = 32
 
 // Pending returns those of the accounts that have Originals. It also returns the state with the usage that their

@@ -11,7 +11,7 @@ func TestTheCacheOfOriginalsAgreesWithRecordingThemInAnySequenceOfStates(t *test
 	accounts := []string{"shop/api", "shop/web", "bank/api"}
 	for _, level := range []int{BudgetLevel - 1, Level} {
 		random, states := rand.New(rand.NewPCG(1, uint64(level))), []*State{{level: level}}
-		for i := range 2 * cacheAbove { // bank/api stays too small to be cached
+		for i := range 4 * cacheAbove { // bank/api stays too small to be cached
 			states[0].addServiceToken(&ServiceToken{Account: accounts[i%2], Name: fmt.Sprint("old-", i), Hash: "native"})
 		}
 		var cache OriginalsCache
@@ -58,16 +58,25 @@ func withRandomChange(before *State, random *rand.Rand, account string) *State {
 }
 
 func TestTheNextBatchOfAnImportReadsNoNativeTokenAgain(t *testing.T) {
-	s := &State{level: Level}
-	for i := range 5000 {
+	const natives = 5000
+	s, accounts := &State{level: Level}, []string{"shop/api"}
+	for i := range natives {
 		s.addServiceToken(&ServiceToken{Account: "shop/api", Name: fmt.Sprint("native-", i), Hash: "native"})
 	}
+	s, _ = s.Try(&ImportServiceTokens{Originals: slices.Collect(s.Originals("shop/api"))})
 	var cache OriginalsCache
-	cache.Pending(s, []string{"shop/api"})
-	next, code := s.Try(&ImportServiceTokens{Receipts: true, Originals: []ServiceToken{}, Tokens: []ServiceToken{
-		{Account: "shop/api", Name: "key", Hash: ImportedHash(KeySum{1}, "id")},
-	}})
-	want(t, "the import", code, OK)
-	cache.moveTo(next)
-	want(t, "the account is still known", cache.bytes["shop/api"] > 0, true)
+	var batch byte
+	// Reading a native token allocates its receipt's digest. AllocsPerRun does not count its first call.
+	allocations := testing.AllocsPerRun(5, func() {
+		pending, _ := cache.Pending(s, accounts)
+		want(t, "accounts with originals", len(pending), 0)
+		batch++
+		s, _ = s.Try(&ImportServiceTokens{Receipts: true, Originals: []ServiceToken{}, Tokens: []ServiceToken{
+			{Account: "shop/api", Name: fmt.Sprint("key-", batch), Hash: ImportedHash(KeySum{batch}, "id")},
+		}})
+	})
+	want(t, "imported keys", s.ImportedKeys(), int(batch))
+	if allocations > natives/5 {
+		t.Errorf("a batch allocates %v times", allocations)
+	}
 }

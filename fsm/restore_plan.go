@@ -39,7 +39,7 @@ func (c *CommitRestore) plan(s *State) (*State, Code) {
 	cluster.Lineage = lineage
 	after.cluster = &cluster
 	p.credentials(&after)
-	if after.tokens != s.tokens && !after.reindexImported() {
+	if after.tokens != s.tokens && !after.reindexImported() { // unchanged tokens keep their index, which has no duplicates
 		return nil, Incomplete
 	}
 	p.contents(&after)

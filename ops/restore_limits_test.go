@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
+	"jeton/internal/testing/testkit"
 	"jeton/model/token"
 	"jeton/ops/backup"
 )
@@ -79,6 +80,19 @@ func (n *node) largeBackup() string {
 		n.propose(&fsm.PutUser{User: fsm.User{Name: fmt.Sprint("u", i), Password: "h", Metadata: metadataOf(250 << 10)}})
 	}
 	return n.backup("")
+}
+
+func TestAFaultWhileAChunkIsProposedEndsOnlyTheRestore(t *testing.T) {
+	n := oneNode(t)
+	text := n.largeBackup()
+	n.world.BeforeCommit = func([]byte) {
+		n.world.BeforeCommit = nil
+		panic("a fault")
+	}
+	// The backup ends within the next chunk, which is read meanwhile. The earlier error counts.
+	_, err := n.restoreFrom(RestoreRequest{Body: strings.NewReader(text[:900<<10])})
+	testkit.WantError(t, err, "panic: a fault")
+	n.mustRestore(RestoreRequest{Body: strings.NewReader(text)})
 }
 
 func expectTooLarge(t *testing.T, err error, about string) {

@@ -6,7 +6,9 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
+	"runtime/debug"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -24,7 +26,8 @@ type staging struct {
 	commit  *fsm.CommitRestore
 	upload  *upload
 	budget  memoryBudget
-	// proposal runs at most one propose, which writes to commit and budget.
+	// proposal runs at most one propose, which writes to commit.Chunks, commit.Digest and budget. Wait for it
+	// before you use those.
 	proposal errgroup.Group
 
 	returnsAll     bool  // see beginReview
@@ -32,13 +35,9 @@ type staging struct {
 }
 
 // stageAll stages the whole backup, in entries that are small enough not to delay others. It reads the next chunk
-// while the cluster stores the previous one.
-func (st *staging) stageAll(ctx context.Context, in *backup.Reader) error {
-	err := st.proposeAll(ctx, in)
-	return cmp.Or(st.proposal.Wait(), err)
-}
-
-func (st *staging) proposeAll(ctx context.Context, in *backup.Reader) error {
+// while the cluster stores the previous one, so it notices a refusal one chunk late.
+func (st *staging) stageAll(ctx context.Context, in *backup.Reader) (err error) {
+	defer func() { err = cmp.Or(st.proposal.Wait(), err) }()
 	var c chunk
 	var text []byte
 	for {
@@ -90,7 +89,12 @@ func (st *staging) stage(ctx context.Context, c chunk) error {
 	return nil
 }
 
-func (st *staging) propose(ctx context.Context, c chunk, digest string) error {
+func (st *staging) propose(ctx context.Context, c chunk, digest string) (err error) {
+	defer func() { // as in a request's own goroutine, a panic must not end the node
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("panic: %v\n%s", cause, debug.Stack())
+		}
+	}()
 	code, _, err := st.perm.Propose(ctx, &fsm.StageRestore{
 		Stage: st.commit.Stage, Seq: st.commit.Chunks, Now: st.service.now().UnixMilli(), Digest: digest, Records: c.list,
 	})

@@ -160,7 +160,7 @@ func TestAStoreHasNoJournalUntilItIsToldToUseOne(t *testing.T) {
 	}
 }
 
-func TestAStoreSaysWhetherItsLatestAppendHadOneSync(t *testing.T) {
+func TestAStoreSaysWhetherItsLatestAppendWentToTheJournal(t *testing.T) {
 	t.Parallel()
 	s := withJournal(t, 3)
 	afterSmall := s.EndsInJournal()

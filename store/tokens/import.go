@@ -38,8 +38,8 @@ func (s *Service) ImportKeys(ctx context.Context, who auth.Identity, r keyfile.R
 		if result.Problems != nil || result.Imported == 0 {
 			return result, nil
 		}
-		c.Originals = []fsm.ServiceToken{} // recordOriginals finds them
-		pending, charged := s.pendingOriginals(state, c.UserManaged)
+		c.Originals = []fsm.ServiceToken{} // not nil, so that Apply does not search for them
+		pending, charged := s.originals.pending(state, c.UserManaged)
 		if err := s.tryTeamImport(state, charged, who, c); err != nil {
 			return keyfile.Result{}, err
 		}

@@ -1,8 +1,11 @@
 package tokens
 
 import (
+	"cmp"
 	"errors"
 	"iter"
+	"sync/atomic"
+	"time"
 
 	"jeton/fsm"
 )
@@ -10,15 +13,29 @@ import (
 // maxOriginals keeps the entry of a step below fsm.MaxEntry.
 const maxOriginals = 1000
 
-// pendingOriginals is fsm.OriginalsCache.Pending. The caches are in a pool, so that no import waits for another, and
-// an idle node frees the old states that they refer to.
-func (s *Service) pendingOriginals(state *fsm.State, accounts []string) (pending []string, charged *fsm.State) {
-	cache, reused := s.originals.Get().(*fsm.OriginalsCache)
-	if !reused {
-		cache = new(fsm.OriginalsCache)
-	}
-	defer s.originals.Put(cache)
-	return cache.Pending(state, accounts)
+// keepOriginalsFor is how long a node keeps its cache after a batch. The cache keeps an old state in memory.
+const keepOriginalsFor = time.Minute
+
+// originalsCache lends an fsm.OriginalsCache to one batch at a time. A concurrent batch gets an empty cache, so that
+// no team waits for another team's import.
+type originalsCache struct {
+	idle   atomic.Pointer[fsm.OriginalsCache]
+	expiry *time.Timer
+}
+
+func newOriginalsCache() *originalsCache {
+	c := new(originalsCache)
+	c.expiry = time.AfterFunc(keepOriginalsFor, func() { c.idle.Store(nil) })
+	return c
+}
+
+// pending is fsm.OriginalsCache.Pending.
+func (c *originalsCache) pending(state *fsm.State, accounts []string) (pending []string, charged *fsm.State) {
+	cache := cmp.Or(c.idle.Swap(nil), new(fsm.OriginalsCache))
+	pending, charged = cache.Pending(state, accounts)
+	c.idle.Store(cache)
+	c.expiry.Reset(keepOriginalsFor)
+	return pending, charged
 }
 
 // recordOriginals yields the commands that precede an import. They record the accounts' native secrets, which may be

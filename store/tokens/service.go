@@ -1,8 +1,6 @@
 package tokens
 
 import (
-	"sync"
-
 	"jeton/auth"
 	"jeton/internal/overload"
 )
@@ -12,10 +10,10 @@ type Service struct {
 	core      *auth.Core
 	servesTLS bool
 	batches   *overload.Turns // by team
-	originals sync.Pool       // of *fsm.OriginalsCache
+	originals *originalsCache
 }
 
 // New returns a Service. servesTLS says that the nodes' addresses begin with https.
 func New(core *auth.Core, servesTLS bool) *Service {
-	return &Service{core: core, servesTLS: servesTLS, batches: overload.NewTurns(1)}
+	return &Service{core: core, servesTLS: servesTLS, batches: overload.NewTurns(1), originals: newOriginalsCache()}
 }
