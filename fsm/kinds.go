@@ -35,7 +35,11 @@ var tokenKind = kind{
 	is:    func(r *Restorable) bool { return r.ServiceToken != nil },
 	put:   func(s *State, r *Restorable) { s.addServiceToken(r.ServiceToken) },
 	each: func(s *State, yield func(Restorable) bool) bool {
-		return each(s.tokens, func(t PackedToken) bool { return yield(Restorable{ServiceToken: new(t.unpack())}) })
+		var token ServiceToken // reused, so that a million tokens leave no garbage
+		return each(s.tokens, func(packed PackedToken) bool {
+			token = packed.unpack()
+			return yield(Restorable{ServiceToken: &token})
+		})
 	},
 }
 
@@ -99,7 +103,8 @@ func (k kind) putBy(put func(*State, *Restorable)) kind {
 	return k
 }
 
-// Restorables yields what a backup of the state holds, always in the same order.
+// Restorables yields what a backup of the state holds, always in the same order. A ServiceToken is valid only until
+// the next record, so copy it to keep it.
 func (s *State) Restorables(yield func(Restorable) bool) {
 	more := s.oauthSince == 0 || yield(Restorable{OAuthSince: s.oauthSince})
 	more = more && (s.tokenSettings == nil || yield(Restorable{TokenSettings: s.tokenSettings}))

@@ -91,10 +91,7 @@ func (s *snapshot) writeLines(out *lineWriter) (int64, error) {
 	writeAll(out, state.members, func(r *Member) line { return line{Member: r} })
 	writeAll(out, state.removed, func(r *memberID) line { return line{Removed: r} })
 	writeAll(out, state.joinTokens, func(r *JoinToken) line { return line{JoinToken: r} })
-	var token ServiceToken // reused, so that a million tokens leave no garbage
-	for token = range state.AllServiceTokens() {
-		out.restorable("", Restorable{ServiceToken: &token}, "\n")
-	}
+	out.records(state, tokenKind)
 	out.records(state, rightsKinds...)
 	out.line(line{Restorable: Restorable{OAuthSince: state.oauthSince}})
 	out.records(state, laterKinds...)

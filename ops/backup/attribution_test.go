@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
+	"jeton/internal/testing/clustertest"
 )
 
 // goldenMachine loads one of the snapshots that every release must open.
@@ -37,7 +38,7 @@ func wantRecordsOf(t *testing.T, state *fsm.State, text []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	left := slices.Collect(state.Restorables)
+	left := clustertest.Restorables(state)
 	for {
 		got, err := r.Next()
 		if errors.Is(err, io.EOF) && len(left) == 0 {

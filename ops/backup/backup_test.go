@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
+	"jeton/internal/testing/clustertest"
 )
 
 // world is a state with a record of each kind, some of them.
@@ -61,10 +62,8 @@ func TestWhatWasWrittenIsRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var want, got []fsm.Restorable
-	for record := range state.Restorables {
-		want = append(want, record)
-	}
+	want := clustertest.Restorables(state)
+	var got []fsm.Restorable
 	for {
 		record, err := r.Next()
 		if errors.Is(err, io.EOF) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -110,7 +111,7 @@ func startSubject(b *testing.B, provider *signintest.Provider, records size) *su
 		node.Args = append(node.Args, "-E", setting)
 	}
 	var log testkit.Log
-	node.Dir, node.Env, node.Stderr = b.TempDir(), []string{"ELASTIC_PASSWORD=" + nodetest.Password}, &log
+	node.Dir, node.Env, node.Stderr = b.TempDir(), []string{"ELASTIC_PASSWORD=" + nodetest.Password, "GOGC=" + os.Getenv("GOGC")}, &log
 	node.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	must(b, node.Start())
 	b.Cleanup(func() { _ = node.Wait() }) // its context has killed it
