@@ -21,10 +21,10 @@ const (
 // leave records behind.
 var bulkRows = []row{
 	{saveBackup, all, ""},
-	{tryRestore, all, "no differences"},
-	{restoreBackup, all, "no differences"},
-	{importKeys, all, " imported, 0 unchanged, 0 skipped"},
-	{deleteAccount, all, ""},
+	{tryRestore, bulk, "no differences"},
+	{restoreBackup, bulk, "no differences"},
+	{importKeys, bulk, " imported, 0 unchanged, 0 skipped"},
+	{deleteAccount, bulk, ""},
 }
 
 // prepare creates what one run of a bulk row needs.

@@ -9,7 +9,7 @@ import (
 
 var startAndPrune = []row{
 	{"version", one, "feature level"}, // what the start of any command costs
-	{"apply -f prune.yml --prune --dry-run", all, "team-0000/app-1"},
+	{"apply -f prune.yml --prune --dry-run", bulk, "team-0000/app-1"},
 }
 
 // writePruneFile writes a file that keeps only the first account of each team.

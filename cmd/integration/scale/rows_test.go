@@ -15,6 +15,9 @@ var (
 	search = aim{1.5, 12}
 	// all is for an answer that may grow with the cluster.
 	all = aim{12, 12}
+	// bulk is for work that leaves so much garbage that the collector runs. The smaller node hardly collects, because
+	// of its ballast, and its heap fits the processor's caches better. Quadratic work would grow 100-fold.
+	bulk = aim{12, 30}
 )
 
 // row is a command line, or the path of a page below /_console.
