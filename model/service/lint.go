@@ -113,10 +113,15 @@ func adviseOnPeople(value string) string {
 	return spelling.Role(value)
 }
 
-// foreign returns a warning for each value that has the syntax of another product.
+// foreign returns a warning for each value that has the syntax of another product, or looks like a credential.
 func foreign(where string, values []string, advise func(string) string) (warnings []string) {
 	for _, value := range values {
-		if advice := advise(safetext.Redact(value)); advice != "" {
+		redacted := safetext.Redact(value)
+		advice := advise(redacted)
+		if advice != "" && redacted != value { // the brackets of the redaction look like a pattern
+			advice = "it looks like a credential, which every reader of the service could use; remove it, or write * for that segment of a path"
+		}
+		if advice != "" {
 			warnings = append(warnings, "the value "+shown(value)+" in "+where+" probably matches nothing: "+advice)
 		}
 	}

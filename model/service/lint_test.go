@@ -77,3 +77,11 @@ func TestEachForeignValueGetsAWarningUpToALimit(t *testing.T) {
 		t.Errorf("%d warnings", len(got))
 	}
 }
+
+func TestAValueThatLooksLikeACredentialIsNotTakenForAPattern(t *testing.T) {
+	secret := "AQEB" + strings.Repeat("x", 52)
+	got := strings.Join(Warnings(valid(t, `{"public":["/files/`+secret+`"]}`)), "\n")
+	if !strings.Contains(got, "looks like a credential") || strings.Contains(got, secret) {
+		t.Errorf("%q", got)
+	}
+}

@@ -51,7 +51,8 @@ func (tm *team) work() {
 
 // largestEdit replaces the rules of a service with new rules that nearly fill a log entry.
 func (tm *team) largestEdit(at *node, service int) response {
-	prefix, paths := "/"+rand.Text()+strings.Repeat("x", 470), make([]string, 2000)
+	// In upper case, random text can look like the beginning of an access token, and the node refuses such a path.
+	prefix, paths := "/"+strings.ToLower(rand.Text())+strings.Repeat("x", 470), make([]string, 2000)
 	for i := range paths {
 		paths[i] = fmt.Sprint(prefix, i)
 	}
