@@ -126,12 +126,15 @@ func TestAHandoverThatOutlastsItsCallerHasAnUnknownOutcome(t *testing.T) {
 
 func TestAPreviousLeaderWithholdsItsCampaignUntilItsSuccessorLeads(t *testing.T) {
 	halfBroken(t, func(tm *team, leader *member) {
-		next := tm.follower()
-		next.slowDisk(300 * time.Millisecond)
+		// HandOver may choose either follower, and one with a fast disk can win before HandOver returns.
+		followers := tm.others(leader)
+		for _, m := range followers {
+			m.slowDisk(300 * time.Millisecond)
+		}
 		if leader.HandOver(tm.t.Context()); leader.mayCampaign() {
 			tm.t.Error("the previous leader may campaign during its successor's election")
 		}
-		next.commit(command{ID: "written by the successor"})
+		tm.leaderOf(followers...).commit(command{ID: "written by the successor"})
 		if leader.catchUp(); !leader.mayCampaign() {
 			tm.t.Error("the previous leader could not replace its successor")
 		}
