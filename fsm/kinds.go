@@ -103,9 +103,18 @@ func (k kind) putBy(put func(*State, *Restorable)) kind {
 	return k
 }
 
-// Restorables yields what a backup of the state holds, always in the same order. A ServiceToken is valid only until
-// the next record, so copy it to keep it.
+// Restorables yields what a backup of the state holds, always in the same order.
 func (s *State) Restorables(yield func(Restorable) bool) {
+	s.BorrowedRestorables(func(r Restorable) bool {
+		if r.ServiceToken != nil {
+			r.ServiceToken = new(*r.ServiceToken)
+		}
+		return yield(r)
+	})
+}
+
+// BorrowedRestorables is Restorables for a caller that keeps no record. It reuses one ServiceToken for all tokens.
+func (s *State) BorrowedRestorables(yield func(Restorable) bool) {
 	more := s.oauthSince == 0 || yield(Restorable{OAuthSince: s.oauthSince})
 	more = more && (s.tokenSettings == nil || yield(Restorable{TokenSettings: s.tokenSettings}))
 	for _, k := range kinds {

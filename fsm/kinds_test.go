@@ -54,7 +54,7 @@ func TestEveryTreeIsInBackupsAndRestores(t *testing.T) {
 	full := goldenSnapshot().state
 	empty := &State{cluster: full.cluster}
 	restore := func(when string, present State, backup *State) {
-		stage := &StageRestore{Stage: "new", Records: restorablesOf(backup)}
+		stage := &StageRestore{Stage: "new", Records: slices.Collect(backup.Restorables)}
 		want(t, "outcome of the stage", stage.apply(&present), OK)
 		wantTrees(t, "in the stage", present.stage.records, backup, append([]string{"imported"}, notInBackups...)...)
 		commit := &CommitRestore{ID: "new", Stage: "new", Chunks: 1, Digest: ChainDigest("", ""), Records: backup.Counts()}
@@ -75,15 +75,4 @@ func TestEveryKindHasACountOfItsOwn(t *testing.T) {
 		want(t, field.Name, n.Int(), 1)
 	}
 	want(t, "all", counts.All(), len(kinds))
-}
-
-// restorablesOf returns what a backup of the state holds.
-func restorablesOf(s *State) (records []Restorable) {
-	for r := range s.Restorables {
-		if r.ServiceToken != nil {
-			r.ServiceToken = new(*r.ServiceToken)
-		}
-		records = append(records, r)
-	}
-	return records
 }

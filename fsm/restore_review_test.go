@@ -18,7 +18,7 @@ func (s *story) takingAll(stage string, review RestoreReview) *RestoreReview {
 
 // reviewed stages a backup, and returns a confirmed restore that takes all of its versions.
 func (s *story) reviewed(backup *State) *CommitRestore {
-	commit := s.staged(restorablesOf(backup)...)
+	commit := s.staged(slices.Collect(backup.Restorables)...)
 	commit.Review = s.takingAll(commit.Stage, RestoreReview{Confirmed: true})
 	return commit
 }

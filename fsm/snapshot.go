@@ -118,7 +118,7 @@ func (s *snapshot) writeLines(out *lineWriter) (int64, error) {
 	out.line(line{Restored: state.restored})
 	if state.stage != nil {
 		out.line(line{Stage: &state.stage.stageMeta})
-		for r := range state.stage.records.Restorables {
+		for r := range state.stage.records.BorrowedRestorables {
 			out.restorable(`{"staged":`, r, "}\n")
 		}
 	}

@@ -326,7 +326,7 @@ func TestARenewalDoesNotExtendThePreviousSecret(t *testing.T) {
 // restoreBackup restores what a backup of the state holds.
 func (s *story) restoreBackup(backup *State, bringBack bool) Code {
 	id := tokenName(int(s.Index()))
-	s.mustDo(&StageRestore{Stage: id, Records: restorablesOf(backup)})
+	s.mustDo(&StageRestore{Stage: id, Records: slices.Collect(backup.Restorables)})
 	return s.do(&CommitRestore{
 		ID: id, Stage: id, Chunks: 1, Digest: ChainDigest("", ""), Records: backup.Counts(),
 		Source: BackupSource{ClusterUUID: backup.Cluster().UUID}, BringBack: bringBack, Reserved: "elastic",

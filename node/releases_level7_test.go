@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/testing/clustertest"
 	"jeton/model/token"
 	"jeton/node/nodetest"
 	"jeton/ops/backup"
@@ -72,7 +71,7 @@ func TestTheGoldenDataDirectoriesKeepPeopleRenewalsAndOutages(t *testing.T) {
 				lines := strings.Split(snapshot.String(), "\n")
 				wantGoldenLines(t, lines, golden.Records)
 				wantGoldenLines(t, lines, golden.Unsaved)
-				wantGoldenValues(t, clustertest.Restorables(m.Current()), golden.Values)
+				wantGoldenValues(t, slices.Collect(m.Current().Restorables), golden.Values)
 			})
 		}
 	})

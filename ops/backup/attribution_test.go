@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/testing/clustertest"
 )
 
 // goldenMachine loads one of the snapshots that every release must open.
@@ -38,7 +37,7 @@ func wantRecordsOf(t *testing.T, state *fsm.State, text []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	left := clustertest.Restorables(state)
+	left := slices.Collect(state.Restorables)
 	for {
 		got, err := r.Next()
 		if errors.Is(err, io.EOF) && len(left) == 0 {

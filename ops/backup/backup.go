@@ -140,7 +140,7 @@ func (b Backup) WriteTo(w io.Writer) (int64, error) {
 	for _, setting := range otherSettings {
 		out.json(setting)
 	}
-	for r := range b.State.Restorables {
+	for r := range b.State.BorrowedRestorables {
 		if out.record(r); out.err != nil {
 			break
 		}

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/testing/clustertest"
 )
 
 // world is a state with a record of each kind, some of them.
@@ -62,8 +61,10 @@ func TestWhatWasWrittenIsRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := clustertest.Restorables(state)
-	var got []fsm.Restorable
+	var want, got []fsm.Restorable
+	for record := range state.Restorables {
+		want = append(want, record)
+	}
 	for {
 		record, err := r.Next()
 		if errors.Is(err, io.EOF) {
