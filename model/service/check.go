@@ -153,7 +153,9 @@ func checkValues(where string, values []string, check, advise func(string) strin
 		if must == "" {
 			continue
 		}
-		value = token.Redact(value)
+		if redacted := token.Redact(value); redacted != value { // advice would take the redaction for a pattern
+			return []string{fmt.Sprintf("%s has [%.100s], which looks like a credential; each value must %s", where, redacted, must)}
+		}
 		switch advice := advise(value); {
 		case advice == spelling.NoNegations: // correcting only the form would grant what was meant to be forbidden
 			return []string{fmt.Sprintf("%s has [%.100s], but %s", where, value, advice)}

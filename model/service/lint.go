@@ -65,12 +65,12 @@ func doubts(s Service) (found []string) {
 	if s.URL != "" && NormalURL(s.URL) == NormalURL(s.Upstream) {
 		found = append(found, "[url] is the same as [upstream], so callers would bypass the rules: give the address of the guard or the gateway as [url]")
 	}
-	found = append(slices.AppendSeq(found, misleadingRules(s)), foreign("[public]", s.Public, spelling.Path)...)
+	found = append(slices.AppendSeq(found, misleadingRules(s)), doubtfulPaths("[public]", s.Public)...)
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
 		r, rule := s.Allow[name], "the rule "+shown(name)
 		found = append(found, slices.Concat(
 			foreign(rule, r.Accounts, spelling.Account), foreign(rule, r.Roles, spelling.Role), foreign(rule, r.People, adviseOnPeople),
-			foreign(rule, r.Methods, spelling.Method), foreign(rule, r.Paths, spelling.Path))...)
+			foreign(rule, r.Methods, spelling.Method), doubtfulPaths(rule, r.Paths))...)
 	}
 	return found
 }
@@ -113,15 +113,22 @@ func adviseOnPeople(value string) string {
 	return spelling.Role(value)
 }
 
-// foreign returns a warning for each value that has the syntax of another product, or looks like a credential.
+// doubtfulPaths is foreign for paths. It also finds credentials, whose redaction would look like a pattern.
+func doubtfulPaths(where string, paths []string) (warnings []string) {
+	for _, path := range paths {
+		if safetext.Redact(path) == path {
+			warnings = append(warnings, foreign(where, []string{path}, spelling.Path)...)
+		} else {
+			warnings = append(warnings, "the path "+shown(path)+" in "+where+" looks like a credential, which every reader of the service could use: write * for that segment")
+		}
+	}
+	return warnings
+}
+
+// foreign returns a warning for each value that has the syntax of another product.
 func foreign(where string, values []string, advise func(string) string) (warnings []string) {
 	for _, value := range values {
-		redacted := safetext.Redact(value)
-		advice := advise(redacted)
-		if advice != "" && redacted != value { // the brackets of the redaction look like a pattern
-			advice = "it looks like a credential, which every reader of the service could use; remove it, or write * for that segment of a path"
-		}
-		if advice != "" {
+		if advice := advise(safetext.Redact(value)); advice != "" {
 			warnings = append(warnings, "the value "+shown(value)+" in "+where+" probably matches nothing: "+advice)
 		}
 	}

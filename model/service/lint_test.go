@@ -80,8 +80,14 @@ func TestEachForeignValueGetsAWarningUpToALimit(t *testing.T) {
 
 func TestAValueThatLooksLikeACredentialIsNotTakenForAPattern(t *testing.T) {
 	secret := "AQEB" + strings.Repeat("x", 52)
-	got := strings.Join(Warnings(valid(t, `{"public":["/files/`+secret+`"]}`)), "\n")
-	if !strings.Contains(got, "looks like a credential") || strings.Contains(got, secret) {
-		t.Errorf("%q", got)
+	for _, messages := range [][]string{
+		Warnings(valid(t, `{"public":["/files/`+secret+`"]}`)),
+		Warnings(valid(t, `{"allow":{"a":{"accounts":["*/*"],"paths":["/files/`+secret+`"]}}}`)),
+		Service{Mode: Enforce, Public: []string{"/files?key=" + secret}}.CheckForm(""),
+	} {
+		got := strings.Join(messages, "\n")
+		if !strings.Contains(got, "looks like a credential") || strings.Contains(got, secret) || strings.Contains(got, "matches nothing") {
+			t.Errorf("%q", got)
+		}
 	}
 }
