@@ -19,6 +19,25 @@ func (l slowLog) StoreLogs([]*raft.Log) error {
 	return nil
 }
 
+func TestAMemberKnowsWhenItsEntriesGoToTheJournal(t *testing.T) {
+	t.Parallel()
+	tm := newTeam(t, 1)
+	m := tm.leader()
+	if err := m.AddChecksums(); err != nil {
+		t.Fatal(err)
+	}
+	watch := &m.Cluster.disk
+	m.commit(command{ID: "before"})
+	if watch.journaled() {
+		t.Error("an entry with two syncs would count double")
+	}
+	m.UseJournal()
+	tm.eventually("an entry that counts double", func() bool {
+		m.commit(command{ID: "after"})
+		return watch.journaled()
+	})
+}
+
 func TestADiskIsAsSlowWithAJournalAsWithout(t *testing.T) {
 	const sync = 200 * time.Millisecond
 	for journaled, takes := range map[bool]time.Duration{false: 2 * sync, true: sync} {
