@@ -34,6 +34,8 @@ var tokenKind = kind{
 	size:  func(s *State) int { return s.tokens.Len() },
 	is:    func(r *Restorable) bool { return r.ServiceToken != nil },
 	put:   func(s *State, r *Restorable) { s.addServiceToken(r.ServiceToken) },
+	// A stage needs no index and no charges, because CommitRestore derives them from its result.
+	stage: func(s *State, r *Restorable) { s.putServiceToken(r.ServiceToken) },
 	each: func(s *State, yield func(Restorable) bool) bool {
 		var token ServiceToken // reused, so that a million tokens leave no garbage
 		return each(s.tokens, func(packed PackedToken) bool {
@@ -76,6 +78,7 @@ type kind struct {
 	size  func(*State) int
 	is    func(*Restorable) bool
 	put   func(*State, *Restorable)
+	stage func(*State, *Restorable)                        // nil, or a cheaper put for the stage of a restore
 	each  func(s *State, yield func(Restorable) bool) bool // false if yield has stopped it
 }
 
