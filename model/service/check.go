@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"jeton/internal/text/lazyregexp"
+	"jeton/internal/text/safetext"
 	"jeton/internal/text/spelling"
 	"jeton/internal/text/timevalue"
 	"jeton/model/account"
@@ -153,13 +154,12 @@ func checkValues(where string, values []string, check, advise func(string) strin
 		if must == "" {
 			continue
 		}
-		if redacted := token.Redact(value); redacted != value { // advice would take the redaction for a pattern
-			return []string{fmt.Sprintf("%s has [%.100s], which looks like a credential; each value must %s", where, redacted, must)}
-		}
+		given := value
+		value = safetext.Redact(token.Redact(given))
 		switch advice := advise(value); {
 		case advice == spelling.NoNegations: // correcting only the form would grant what was meant to be forbidden
 			return []string{fmt.Sprintf("%s has [%.100s], but %s", where, value, advice)}
-		case advice != "":
+		case advice != "" && value == given: // advice takes the brackets of a redaction for a pattern
 			must += "; " + advice
 		}
 		return []string{fmt.Sprintf("%s has [%.100s], but each value must %s", where, value, must)}

@@ -113,13 +113,13 @@ func adviseOnPeople(value string) string {
 	return spelling.Role(value)
 }
 
-// doubtfulPaths is foreign for paths. It also finds credentials, whose redaction would look like a pattern.
+// doubtfulPaths is like foreign, but for paths. It also finds credentials, whose redaction would look like a pattern.
 func doubtfulPaths(where string, paths []string) (warnings []string) {
 	for _, path := range paths {
 		if safetext.Redact(path) == path {
 			warnings = append(warnings, foreign(where, []string{path}, spelling.Path)...)
 		} else {
-			warnings = append(warnings, "the path "+shown(path)+" in "+where+" looks like a credential, which every reader of the service could use: write * for that segment")
+			warnings = append(warnings, "the path "+shown(path)+" in "+where+" looks like a credential, which every reader of the service could use: remove the path, or write * for that segment if any value may stand there")
 		}
 	}
 	return warnings

@@ -83,11 +83,24 @@ func TestAValueThatLooksLikeACredentialIsNotTakenForAPattern(t *testing.T) {
 	for _, messages := range [][]string{
 		Warnings(valid(t, `{"public":["/files/`+secret+`"]}`)),
 		Warnings(valid(t, `{"allow":{"a":{"accounts":["*/*"],"paths":["/files/`+secret+`"]}}}`)),
-		Service{Mode: Enforce, Public: []string{"/files?key=" + secret}}.CheckForm(""),
 	} {
 		got := strings.Join(messages, "\n")
 		if !strings.Contains(got, "looks like a credential") || strings.Contains(got, secret) || strings.Contains(got, "matches nothing") {
 			t.Errorf("%q", got)
+		}
+	}
+}
+
+func TestTheRefusalOfAnInvalidPathNeitherRepeatsNorMisreadsASecret(t *testing.T) {
+	token := "AQEB" + strings.Repeat("x", 52)
+	for path, ending := range map[string]string{
+		"/files?key=" + token:     `?, #, ; or \`,
+		"/files?password=hunter2": `?, #, ; or \`,
+		"!/files/" + token:        "so list only what is allowed",
+	} {
+		got := strings.Join(Service{Mode: Enforce, Public: []string{path}}.CheckForm(""), "\n")
+		if !strings.HasSuffix(got, ending) || strings.Contains(got, token) || strings.Contains(got, "hunter2") {
+			t.Errorf("%.20s: %q", path, got)
 		}
 	}
 }
