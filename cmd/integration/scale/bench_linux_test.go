@@ -65,6 +65,9 @@ func BenchmarkScale(b *testing.B) {
 			large.measure(b, r, &many)
 		}
 		bytes, command, node := growthOf(few.kB, many.kB), growthOf(few.command, many.command), growthOf(few.node, many.node)
+		if r.aim == bulk { // the cheapest run could be one without a collection
+			node = growth{mean(few.node), mean(many.node)}
+		}
 		verdict := ""
 		if bytes.exceeds(r.aim.bytes) || command.exceeds(r.aim.time) || node.exceeds(r.aim.time) && node.many-node.few > nodeNoise {
 			verdict = "  MISSED"
@@ -84,6 +87,13 @@ type growth struct{ few, many float64 }
 
 // growthOf takes the cheapest runs, because a node's background work and a busy machine only add to a cost.
 func growthOf(few, many []float64) growth { return growth{slices.Min(few), slices.Min(many)} }
+
+func mean(costs []float64) (sum float64) {
+	for _, cost := range costs {
+		sum += cost
+	}
+	return sum / float64(len(costs))
+}
 
 func (g growth) exceeds(factor float64) bool { return g.many > factor*g.few }
 
@@ -111,7 +121,7 @@ func startSubject(b *testing.B, provider *signintest.Provider, records size) *su
 		node.Args = append(node.Args, "-E", setting)
 	}
 	var log testkit.Log
-	node.Dir, node.Env, node.Stderr = b.TempDir(), []string{"ELASTIC_PASSWORD=" + nodetest.Password, "GOGC=" + os.Getenv("GOGC")}, &log
+	node.Dir, node.Env, node.Stderr = b.TempDir(), []string{"ELASTIC_PASSWORD=" + nodetest.Password, "GOGC=" + nodeGOGC()}, &log
 	node.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	must(b, node.Start())
 	b.Cleanup(func() { _ = node.Wait() }) // its context has killed it
@@ -133,6 +143,15 @@ func startSubject(b *testing.B, provider *signintest.Provider, records size) *su
 	})
 	s.writeNamesFile(b)
 	return s
+}
+
+// nodeGOGC returns the percentage that nodes ship with, unless the environment has GOGC. Setting it removes their
+// ballast, which would spare only the smaller node most collections.
+func nodeGOGC() string {
+	if chosen, isSet := os.LookupEnv("GOGC"); isSet {
+		return chosen
+	}
+	return "33"
 }
 
 // waitIdle waits for the work that filling has left, such as a snapshot.

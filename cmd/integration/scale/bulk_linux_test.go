@@ -20,7 +20,7 @@ const (
 // bulkRows write or read most of a cluster. They are too slow for the ordinary tests, and they run last because they
 // leave records behind.
 var bulkRows = []row{
-	{saveBackup, all, ""},
+	{saveBackup, bulk, ""},
 	{tryRestore, bulk, "no differences"},
 	{restoreBackup, bulk, "no differences"},
 	{importKeys, bulk, " imported, 0 unchanged, 0 skipped"},

@@ -9,7 +9,7 @@ import (
 
 // requestPerRecord has the commands that send a request for each account or service. Only the benchmark runs them.
 var requestPerRecord = []row{
-	{"token revoke --names-file names.csv --dry-run", all, "would be revoked"},
+	{"token revoke --names-file names.csv --dry-run", bulk, "would be revoked"},
 	{"service callers */*", all, "SERVICE"},
 }
 

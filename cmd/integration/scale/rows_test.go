@@ -15,9 +15,9 @@ var (
 	search = aim{1.5, 12}
 	// all is for an answer that may grow with the cluster.
 	all = aim{12, 12}
-	// bulk is for work that leaves so much garbage that the collector runs. The smaller node hardly collects, because
-	// of its ballast, and its heap fits the processor's caches better. Quadratic work would grow 100-fold.
-	bulk = aim{12, 30}
+	// bulk is for work that leaves so much garbage that the collector runs. The smaller node's trees are flatter, and
+	// its heap fits the processor's caches better.
+	bulk = aim{12, 15}
 )
 
 // row is a command line, or the path of a page below /_console.
@@ -45,7 +45,7 @@ var commands = []row{
 	{"token list shop/web --unused 90d", one, "NAME"},
 	{"token list shop/web --imported", one, "shop/web/key"},
 	{"token list shop/web --created-by elastic", search, "shop/web/key"}, // any record can make the name ambiguous
-	{"token list devices/sensor", all, "key-000001"},
+	{"token list devices/sensor", bulk, "key-000001"},
 	{"token list devices/sensor/key-000001", one, "key-000001"},
 	{"token show devices/sensor/key-000001", one, "key-000001"},
 	{"token inspect shop/web", one, "host"},
